@@ -4,7 +4,8 @@ import PackageDescription
 // The folders of `Sources` and `Tests`, from the lowest layer up. Imports go downwards only.
 let layers: KeyValuePairs = [
     "Base": [
-        "CLinux", "CJemalloc", "CZlib", "CClientLibraries", "CCrypto", "CSeccomp", "ByteCoding", "Measurement",
+        "CLinux", "CJemalloc", "CZlib", "CClientLibraries", "CCrypto", "CSeccomp", "CKeeper", "ByteCoding",
+        "Measurement",
         "Statistics", "UserText", "Workload", "RESP",
     ],
     "Contract": ["Variants", "Verification", "Isolation", "ProtocolKit"],
@@ -55,6 +56,7 @@ let package = Package(
     ],
     targets: [
         .target(name: "CLinux"),
+        .target(name: "CKeeper"),
         .systemLibrary(name: "CJemalloc", pkgConfig: "jemalloc", providers: [.apt(["libjemalloc-dev"])]),
         .systemLibrary(name: "CZlib", providers: [.apt(["zlib1g-dev"])]),
         .systemLibrary(name: "CClientLibraries", providers: [.apt(["libnghttp2-dev", "libpq-dev", "libssl-dev"])]),
@@ -144,7 +146,7 @@ let package = Package(
         .target(
             name: "Harness",
             dependencies: [
-                "ByteCoding", "LoadGeneration", "LoopbackRuntime", "Measurement", "Migration", "Placement",
+                "ByteCoding", "CKeeper", "LoadGeneration", "LoopbackRuntime", "Measurement", "Migration", "Placement",
                 "ProtocolKit", "RESP", "Ranks", "Records", "Simulation", "ThreadLocks", "UserText", "Verification",
                 "Workload", .product(name: "Yams", package: "Yams"),
             ]),
@@ -355,7 +357,7 @@ for target in package.targets {
 }
 
 let swiftTargets = package.targets.filter {
-    [.regular, .executable].contains($0.type) && $0.name != "CLinux"
+    [.regular, .executable].contains($0.type) && !["CLinux", "CKeeper"].contains($0.name)
 }
 
 // Protocol, runtime and load generator are modules of their own, and a step is only fast when it is optimised across

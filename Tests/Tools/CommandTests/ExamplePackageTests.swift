@@ -16,6 +16,7 @@ struct ExamplePackageTests {
         yaml="$bin/../../checkouts/Yams/Sources/CYaml/include"
         swiftc -swift-version 6 -module-name own_system -I "$bin/Modules" \
             -Xcc "-fmodule-map-file=$bin/CLinux.build/module.modulemap" -Xcc "-I$3/Sources/Base/CLinux/include" \
+            -Xcc "-fmodule-map-file=$bin/CKeeper.build/module.modulemap" \
             -Xcc "-fmodule-map-file=$yaml/module.modulemap" -Xcc "-I$yaml" \
             -Xcc "-fmodule-map-file=$3/Sources/Base/CJemalloc/module.modulemap" \
             -Xcc "-fmodule-map-file=$3/Sources/Base/CZlib/module.modulemap" \

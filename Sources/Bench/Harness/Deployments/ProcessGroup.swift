@@ -1,3 +1,4 @@
+import CKeeper
 import Foundation
 import Glibc
 import LoopbackRuntime
@@ -7,34 +8,32 @@ import UserText
 
 /// A shell command with all the processes that it starts, none of which outlives this program.
 ///
-/// They form a process group. A watcher in the group ends it when a socket to this program closes, which covers a kill
-/// of this program. Processes that leave the group, as daemons do, are found by a descriptor or a variable that
-/// they inherit.
+/// A keeper (`ckeeper.h`) adopts those that detach, as daemons do. It ends them all if this program is killed.
 package final class ProcessGroup {
-    package let leader: pid_t
-    /// This program's end of the socket.
+    private let keeper: pid_t
+    /// This program's end of the keeper's socket.
     private let lifeline: Int32
-    /// The target of the link `/proc/PID/fd/9` in every process of the command.
-    private let mark: String
-    private var ended: Int32?
+    /// The keeper's reports so far: the command's process, and then its status.
+    private var reports: [Int32] = []
+    /// How the keeper has ended; nil while it has a process to keep.
+    private var keeperStatus: Int32?
     private var isOver = false
 
-    // The kernel sends SIGHUP to a group with a stopped process when its parent ends, and the watcher must outlive that.
+    private static let mostProcesses = 1 << 15
+    /// How long processes may take to die. Those of another user never do.
+    private static let killNanoseconds: UInt64 = 5_000_000_000
+
+    /// The words that start this program again. If it was started through ld.so, that is its executable.
+    private static let thisProgram: [String] = {
+        let all = ((try? AtomicFile.read("/proc/self/cmdline")) ?? []).dropLast().split(
+            separator: 0, omittingEmptySubsequences: false)
+        let loaded = all.dropFirst().dropLast(max(0, CommandLine.arguments.count - 1))
+        return ["/proc/self/exe"] + loaded.map { String(decoding: $0, as: UTF8.self) }
+    }()
+
     private static let script = """
-        exec 9<&0 </dev/null
-        group=$3
-        send() {
-            for mark in /proc/[0-9]*/fd/9; do
-                if [ "$mark" -ef /proc/self/fd/0 ]; then mark=${mark#/proc/}; kill "$1" "${mark%%/*}"; fi
-            done
-            for mark in $(grep -lsFxz "COORDBENCH_GROUP=$group" /proc/[0-9]*/environ); do
-                mark=${mark#/proc/}; kill "$1" "${mark%%/*}"
-            done
-            kill "$1" 0
-        }
-        (trap '' TERM HUP; exec <&9 8<&- 9<&-; read -r _; send -TERM; sleep 5; send -KILL) &
-        if [ -n "$4" ]; then exec <&8 >&8 8<&-; fi
-        cd "$1" && export COORDBENCH_GROUP="$group" && exec /bin/sh -c "$2"
+        if [ -n "$3" ]; then exec <&8 >&8 8<&-; fi
+        cd "$1" && exec /bin/sh -c "$2"
         """
 
     /// - Parameters:
@@ -48,25 +47,57 @@ package final class ProcessGroup {
     {
         let (near, far) = try Self.socketPair()
         defer { close(far) }
-        let words = ["/usr/bin/env"] + environment.map { "\($0)=\($1)" } + ["/bin/sh", "-c", Self.script, "sh"]
-        let mark = AtomicFile.linkTarget("/proc/self/fd/\(far)") ?? "\(getpid()) \(MonotonicClock.now())"
-        let arguments = [folder, command, mark, socket == nil ? "" : "socket"]
-        guard let leader = spawnProcess(words + arguments, input: far, output: output, errors: output, extra: socket)
+        let words = Self.thisProgram + [CKEEPER_FLAG, "/usr/bin/env"] + environment.map { "\($0)=\($1)" }
+        let arguments = ["/bin/sh", "-c", Self.script, "sh", folder, command, socket == nil ? "" : "socket"]
+        guard let keeper = spawnProcess(words + arguments, input: far, output: output, errors: output, extra: socket)
         else {
             let reason = String(cString: strerror(errno))
             close(near)
             throw .socket(call: "starting a shell", reason: reason)
         }
-        (self.leader, lifeline, self.mark) = (leader, near, mark)
+        self.keeper = keeper
+        lifeline = near
     }
 
     deinit { end(withinNanoseconds: 0) }
 
     /// How the command has ended, as `waitpid` says it; nil while it runs.
     package var status: Int32? {
+        let hasEnded = isEmpty
+        return report(1, waiting: false) ?? (hasEnded ? keeperStatus : nil)
+    }
+
+    /// All of the command's processes, parents first. This reads `/proc`, which takes about a millisecond.
+    package var processes: [pid_t] {
+        guard report(0, waiting: true) != nil, !isEmpty else { return [] }
+        return Self.descendants(of: keeper)
+    }
+
+    /// The command's own process; nil once it has ended.
+    package var leader: pid_t? { status == nil ? report(0, waiting: true) : nil }
+
+    package static func descendants(of root: pid_t) -> [pid_t] {
+        Array(unsafeUninitializedCapacity: mostProcesses) { found, count in
+            count = Int(ckeeper_descendants(root, found.baseAddress, Int32(mostProcesses)))
+        }
+    }
+
+    /// Whether every process has ended.
+    private var isEmpty: Bool {
         var status: Int32 = 0
-        if ended == nil, waitpid(leader, &status, WNOHANG) == leader { ended = status }
-        return ended
+        if keeperStatus == nil, waitpid(keeper, &status, WNOHANG) != 0 { keeperStatus = status }
+        return keeperStatus != nil
+    }
+
+    private func report(_ place: Int, waiting waits: Bool) -> Int32? {
+        while reports.count <= place, !isOver {
+            var number: Int32 = 0
+            let length = recv(lifeline, &number, MemoryLayout<Int32>.size, waits ? 0 : Int32(MSG_DONTWAIT))
+            if length < 0, errno == EINTR { continue }
+            guard length > 0 else { break }
+            reports.append(number)
+        }
+        return reports.dropFirst(place).first
     }
 
     /// How a command has ended, in words: `with exit code 1`.
@@ -123,29 +154,36 @@ package final class ProcessGroup {
     /// Asks the processes to end, and kills those that haven't after a time.
     package func end(withinNanoseconds: UInt64) {
         guard !isOver else { return }
+        if withinNanoseconds > 0 {
+            send(SIGTERM)
+            waitUntilEmpty(for: withinNanoseconds)
+        }
+        let deadline = MonotonicClock.now() + Self.killNanoseconds
+        while !isEmpty, MonotonicClock.now() < deadline, send(SIGKILL) { waitUntilEmpty(for: 100_000_000) }
+        _ = report(1, waiting: false)
         isOver = true
-        // The watcher is still in the group, so its number can't have been given to another.
-        send(SIGTERM)
-        let deadline = MonotonicClock.now() + withinNanoseconds
-        while MonotonicClock.now() < deadline, status == nil || !marked.isEmpty { Pause.milliseconds(5) }
-        send(SIGKILL)
-        if status == nil { waitpid(leader, nil, 0) }
         close(lifeline)
     }
 
-    private func send(_ signal: Int32) {
-        let strays = marked.filter { getpgid($0) != leader }
-        kill(-leader, signal)
-        for process in strays { kill(process, signal) }
+    private func waitUntilEmpty(for nanoseconds: UInt64) {
+        let deadline = MonotonicClock.now() + nanoseconds
+        while !isEmpty, MonotonicClock.now() < deadline { Pause.milliseconds(1) }
     }
 
-    private var marked: [pid_t] {
-        AtomicFile.names(in: "/proc").compactMap { pid_t($0) }
-            .filter { $0 != getpid() && (AtomicFile.linkTarget("/proc/\($0)/fd/9") == mark || hasVariable($0)) }
+    /// Sends a signal to every process, also to those that are started meanwhile.
+    ///
+    /// - Returns: false if a process belongs to another user.
+    @discardableResult
+    package func send(_ signal: Int32) -> Bool {
+        var reached: Set<pid_t> = []
+        var isAllowed = true
+        repeat {
+            let others = processes.filter { reached.insert($0).inserted }
+            guard !others.isEmpty else { break }
+            for process in others where kill(process, signal) != 0 && errno == EPERM { isAllowed = false }
+            // Only a process that can't run any more is sure to start no other.
+        } while isAllowed && [SIGSTOP, SIGKILL].contains(signal)
+        return isAllowed
     }
 
-    private func hasVariable(_ process: pid_t) -> Bool {
-        let (all, own) = ((try? AtomicFile.read("/proc/\(process)/environ")) ?? [], "COORDBENCH_GROUP=\(mark)")
-        return Data(all).range(of: Data((own + "\0").utf8)) != nil
-    }
 }

@@ -45,7 +45,6 @@ final class Adapters: @unchecked Sendable {  // only the trial's thread uses the
 
     /// The processor time of each adapter so far.
     var processorNanoseconds: [UInt64] {
-        let table = ProcessTable()
-        return groups.map { table.usage(of: table.tree(of: $0.leader))[.processorNanoseconds] ?? 0 }
+        groups.map { ProcessUsage.counts(of: $0.processes)[.processorNanoseconds] ?? 0 }
     }
 }

@@ -17,10 +17,9 @@ final class ManagedCluster: MemberProcesses {
     }
 
     /// The members, behind a lock because other threads ask for incidents and for the owners of sockets.
-    private final class Members: @unchecked Sendable {  // `lock` guards `all`; only the relay uses `recent`
+    private final class Members: @unchecked Sendable {  // `lock` guards `all`
         private let lock = DispatchSemaphore(value: 1)
         private var all: [Member]
-        private var recent = (time: UInt64(0), table: ProcessTable())
 
         init(count: Int) { all = Array(repeating: Member(), count: count) }
 
@@ -30,16 +29,8 @@ final class ManagedCluster: MemberProcesses {
             return try body(&all)
         }
 
-        /// The same from a table that is at most a second old, since reading one takes milliseconds.
-        func recentProcesses() -> [[pid_t]] {
-            if MonotonicClock.now() > recent.time + .seconds(1) { recent = (MonotonicClock.now(), ProcessTable()) }
-            return processes(in: recent.table)
-        }
-
         /// The processes of each member.
-        func processes(in table: ProcessTable = ProcessTable()) -> [[pid_t]] {
-            with { $0.map { $0.groups.filter { $0.status == nil }.flatMap { table.tree(of: $0.leader) } } }
-        }
+        func processes() -> [[pid_t]] { with { $0.map { $0.groups.flatMap(\.processes) } } }
     }
 
     private static let clusters = Atomic(0)
@@ -89,7 +80,7 @@ final class ManagedCluster: MemberProcesses {
         brake = plan.hasSlowSyncs ? try SyncBrake(usualNanoseconds: request.syncNanoseconds, seed: plan.seed) : nil
         relay =
             network == nil && (layout.isRelayed || layout.relaysClients)
-            ? try PeerRelay(layout, uses: product.ports) { [members] in members.recentProcesses() } : nil
+            ? try PeerRelay(layout, uses: product.ports) { [members] in members.processes() } : nil
         // From here on a throw runs `deinit`.
         for member in own {
             try install(try product.launch(member, in: layout), of: member)
@@ -98,13 +89,16 @@ final class ManagedCluster: MemberProcesses {
     }
 
     deinit {
-        let stopping = members.with { $0 }.flatMap { member in
-            member.groups.filter { group in
-                group.status == nil && member.launch?.stopSignal.map { Glibc.kill(group.leader, $0) } == 0
+        let stopping = members.with { all in
+            all.flatMap { member in
+                member.groups.filter { group in
+                    guard let leader = group.leader, let signal = member.launch?.stopSignal else { return false }
+                    return Glibc.kill(leader, signal) == 0
+                }
             }
         }
         let patience = Patience(nanoseconds: .seconds(2))
-        while !patience.isOver, stopping.contains(where: { $0.status == nil }) { Pause.milliseconds(5) }
+        while !patience.isOver, members.with({ _ in stopping.contains { $0.status == nil } }) { Pause.milliseconds(5) }
         for member in layout.members { kill(member) }
         links?.stop()
         brake?.stop()
@@ -159,16 +153,15 @@ final class ManagedCluster: MemberProcesses {
 
     private func output(of member: Int) -> String { "\(folder)/\(member).log" }
 
-    private func send(_ signal: Int32, to member: Int) {
-        for process in members.processes()[member] { Glibc.kill(process, signal) }
+    /// Returns whether all of the member's processes got the signal.
+    @discardableResult
+    private func send(_ signal: Int32, to member: Int) -> Bool {
+        members.with { all in !all[member].groups.map { $0.send(signal) }.contains(false) }
     }
 
     private func kill(_ member: Int) {
-        let table = ProcessTable()
         members.with { all in
-            for group in all[member].groups where group.status == nil {
-                for process in table.tree(of: group.leader) { Glibc.kill(process, SIGKILL) }
-            }
+            for group in all[member].groups { group.end(withinNanoseconds: 0) }
             all[member].groups = []
         }
     }
@@ -227,11 +220,11 @@ final class ManagedCluster: MemberProcesses {
     private var isUsersOwn: Bool { members.with { $0.contains { $0.launch?.place != nil } } }
 
     func usage() -> [MemberUsage?] {
-        let (table, sent) = (ProcessTable(), network?.sent)
-        return members.processes(in: table).enumerated().map { member, processes in
-            var counts = table.usage(of: processes)
+        let (leaders, sent) = (members.with { $0.map { $0.groups.first?.leader } }, network?.sent)
+        return members.processes().enumerated().map { member, processes in
+            var counts = ProcessUsage.counts(of: processes)
             counts[.messages] = sent?[member]
-            return processes.first.map { MemberUsage(start: "\($0)", counts: counts) }
+            return leaders[member].map { MemberUsage(start: "\($0)", counts: counts) }
         }
     }
 

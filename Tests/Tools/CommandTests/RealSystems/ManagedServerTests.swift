@@ -27,7 +27,8 @@ struct ManagedServerTests {
         arguments: ["redis", "redis[mode=sentinel]", "redis[mode=cluster]", "raft --durability memory"])
     func stranger(system: String) async throws {
         let script = """
-            for child in $(grep -lsx "PPid:.$run" /proc/[0-9]*/status | cut -d / -f 3); do
+            below() { for id in $(grep -lsx "PPid:.$1" /proc/[0-9]*/status | cut -d / -f 3); do echo $id; below $id; done; }
+            for child in $(below $run); do
                 for port in $(ss -Hltnp | awk "/pid=$child,/"' { sub(/.*:/, "", $4); print $4 }'); do
                     timeout 2 redis-cli -p $port ping
                 done

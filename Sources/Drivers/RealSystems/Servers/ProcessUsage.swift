@@ -2,40 +2,27 @@ import Glibc
 import Harness
 import Records
 
-/// The processes of this machine at one moment, as `/proc` shows them (proc(5)).
-struct ProcessTable {
-    private var fields: [pid_t: (name: Substring, rest: [Substring])] = [:]
-    private var children: [pid_t: [pid_t]] = [:]
-
-    init() {
-        for process in AtomicFile.names(in: "/proc").compactMap({ pid_t($0) }) {
-            let line = Self.text("/proc/\(process)/stat")
-            guard let open = line.utf8.firstIndex(of: 0x28), let close = line.utf8.lastIndex(of: 0x29) else { continue }
-            let rest = line.utf8[close...].split(separator: 0x20, maxSplits: 16).map { Substring($0) }
-            guard rest.count > 16, let parent = pid_t(rest[2]) else { continue }
-            fields[process] = (line[open..<close].dropFirst(), rest)
-            children[parent, default: []].append(process)
-        }
-    }
-
+/// The resources that processes have used, as `/proc` shows them (proc(5)).
+enum ProcessUsage {
     private static func text(_ path: String) -> String {
         String(decoding: (try? AtomicFile.read(path)) ?? [], as: UTF8.self)
     }
 
-    /// A server and its descendants, without the shell that watches its process group.
-    func tree(of root: pid_t) -> [pid_t] {
-        [root] + (children[root] ?? []).filter { !isWatcher($0) }.flatMap(tree)
+    /// The fields of a process's status, from the end of its name on; nil if it has ended.
+    private static func fields(of process: pid_t) -> [Substring]? {
+        let line = text("/proc/\(process)/stat").utf8
+        guard let close = line.lastIndex(of: 0x29) else { return nil }
+        let rest = line[close...].split(separator: 0x20, maxSplits: 16).map { Substring($0) }
+        return rest.count > 16 ? rest : nil
     }
 
-    private func isWatcher(_ process: pid_t) -> Bool { fields[process]?.name == "sh" && children[process] == nil }
-
     /// The resources used by processes and their ended children. Peak memory is that of the largest.
-    func usage(of processes: [pid_t]) -> [MemberUsage.Counter: UInt64] {
+    static func counts(of processes: [pid_t]) -> [MemberUsage.Counter: UInt64] {
         let tick = 1_000_000_000 / UInt64(sysconf(Int32(_SC_CLK_TCK)))
         var counts: [MemberUsage.Counter: UInt64] = [:]
         for process in processes {
             var (clock, time) = (clockid_t(), timespec())
-            guard let rest = fields[process]?.rest, clock_getcpuclockid(process, &clock) == 0,
+            guard let rest = fields(of: process), clock_getcpuclockid(process, &clock) == 0,
                 clock_gettime(clock, &time) == 0
             else { continue }
             let ended = ((UInt64(rest[14]) ?? 0) + (UInt64(rest[15]) ?? 0)) * tick
