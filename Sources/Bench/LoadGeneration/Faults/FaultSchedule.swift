@@ -36,7 +36,9 @@ package struct FaultSchedule {
     /// The positions of the records of the commands that were started.
     private var commands: [Int] = []
     private var catchUps = CatchUps()
-    private var holder = PausedHolder()
+    private var lengths = FaultLengths()
+    /// The client that the last `pause holder` has paused.
+    private var holder = 0
 
     package init(_ plan: PlannedTrial, nodes: Int, resolver: FaultResolver, start: UInt64, polling: Polling) {
         (left, self.start, self.polling) = (plan.faults[...], start, polling)
@@ -48,7 +50,7 @@ package struct FaultSchedule {
     /// Whether a fault has ended a node that hasn't been restarted.
     package var hasDeadNodes: Bool { !active.dead.isEmpty }
 
-    private var nextDue: UInt64 { left.first.map { start + holder.time(of: $0) } ?? .max }
+    private var nextDue: UInt64 { left.first.map { start + lengths.time(of: $0) } ?? .max }
 
     /// The next time at which there is something to do; `.max` if there is none.
     package func nextTime(after now: UInt64) -> UInt64 {
@@ -69,12 +71,14 @@ package struct FaultSchedule {
                 run(left.removeFirst(), target)
                 continue
             }
+            var heldSince: UInt64?
             if next.pausesHolder {
                 awaitsHolder = found == nil
                 guard let (client, time) = found.take() else { return }
-                holder = PausedHolder(client: client, lateness: time - min(time, start + next.afterNanoseconds))
+                holder = client
+                heldSince = time - min(time, start)
             }
-            let text = next.text(holder: holder.client)
+            let text = next.text(holder: holder)
             let leader = leader(for: next, target)
             if leader == nil, active.resolver.needsLeader(text) {
                 let deadline = electionDeadline ?? target.now + electionNanoseconds
@@ -83,7 +87,9 @@ package struct FaultSchedule {
             }
             electionDeadline = nil
             left.removeFirst()
-            records.append(inject(text, leader: leader, target))
+            let record = inject(text, leader: leader, target)
+            records.append(record)
+            if record.failure == nil { lengths.note(next, at: heldSince ?? record.afterNanoseconds) }
             pollDeaths(target)
         }
     }

@@ -47,6 +47,7 @@ final class ManagedCluster: MemberProcesses {
     private let hasLinks: Bool
     private let outputBound: OutputBound
     private let brake: SyncBrake?
+    private let filter: CallFilter?
     private let ports: ReservedPorts
 
     /// Starts all members on loopback, and doesn't wait for them.
@@ -81,6 +82,11 @@ final class ManagedCluster: MemberProcesses {
         relay =
             network == nil && (layout.isRelayed || layout.relaysClients)
             ? try PeerRelay(layout, uses: product.ports) { [members] in members.processes() } : nil
+        var onDial: CallFilter.DialWatch?
+        if plan.systemFile != nil, layout.isRelayed, let relay, CallFilter.obstacle == nil {
+            onDial = { relay.noteDial(by: $0, to: $1) }
+        }
+        filter = try CallFilter(brake: brake, onDial: onDial)
         // From here on a throw runs `deinit`.
         for member in own {
             try install(try product.launch(member, in: layout), of: member)
@@ -100,8 +106,8 @@ final class ManagedCluster: MemberProcesses {
         let patience = Patience(nanoseconds: .seconds(2))
         while !patience.isOver, members.with({ _ in stopping.contains { $0.status == nil } }) { Pause.milliseconds(5) }
         for member in layout.members { kill(member) }
+        filter?.stop()
         links?.stop()
-        brake?.stop()
         FileTree.remove(folder)
     }
 
@@ -127,7 +133,7 @@ final class ManagedCluster: MemberProcesses {
             }
             let launch = all[member].launch ?? Launch(commands: [])
             let start = { try launch.commands.map { try self.run($0, of: member, at: launch.place) } }
-            all[member].groups = try brake?.start(member, start) ?? start()
+            all[member].groups = try filter?.start(member, start) ?? start()
         }
     }
 
@@ -166,9 +172,41 @@ final class ManagedCluster: MemberProcesses {
         }
     }
 
+    /// Nil for a node without a port, and for a product, whose processes are known.
+    private func witness(of member: Int) -> PortWitness? {
+        isUsersOwn && network == nil ? PortWitness(port: layout.ports[member][0]) : nil
+    }
+
+    private static let strangeServer = "so its server is no process of the start command"
+
+    /// Kills a member as a fault, and throws unless that has silenced it.
+    private func crash(_ member: Int) throws {
+        // The kill would hide that.
+        if incidents().contains(where: { $0.node == member }) {
+            throw DeploymentError("node \(member) had ended by itself")
+        }
+        kill(member)
+        guard witness(of: member)?.isOpen == true else { return }
+        throw DeploymentError("the port of node \(member) stayed open, \(Self.strangeServer)")
+    }
+
+    /// Pauses a member, and throws unless that has silenced it.
+    private func pause(_ member: Int) throws {
+        let isStopped = send(SIGSTOP, to: member)
+        let processes = members.with { $0[member].groups.flatMap(\.processes) }
+        guard !isStopped || witness(of: member)?.isServed(besides: processes) == true else { return }
+        send(SIGCONT, to: member)
+        guard isStopped else { throw DeploymentError("a process of node \(member) belongs to another user") }
+        throw DeploymentError("no paused process had the port of node \(member), \(Self.strangeServer)")
+    }
+
+    func isClosed(_ member: Int) -> Bool {
+        members.with { $0[member].groups.contains { $0.status == nil } } && witness(of: member)?.isOpen == false
+    }
+
     /// Kills a member, and leaves it the files of its first start.
     private func wipe(_ member: Int) throws {
-        kill(member)
+        try crash(member)
         guard let launch = members.with({ $0[member].launch }) else { return }
         FileTree.remove("\(folder)/\(member)")
         try install(launch, of: member)
@@ -183,11 +221,11 @@ final class ManagedCluster: MemberProcesses {
         if fault.isCut, let leak { throw RuntimeError.unsupportedFault(fault: "\(fault)", reason: leak) }
         network?.note(fault)
         switch fault {
-        case .kill(let node): kill(Int(node.rawValue))
+        case .kill(let node): try crash(Int(node.rawValue))
         case .client: break
         case .wipe(let node): try wipe(Int(node.rawValue))
         case .restart(let node): try start(Int(node.rawValue))
-        case .pause(let node): send(SIGSTOP, to: Int(node.rawValue))
+        case .pause(let node): try pause(Int(node.rawValue))
         case .resume(let node): send(SIGCONT, to: Int(node.rawValue))
         case .partition(let nodes, _):
             let (inside, outside) = (numbers(nodes), all.filter { !numbers(nodes).contains($0) })
@@ -208,7 +246,7 @@ final class ManagedCluster: MemberProcesses {
     var leak: String? {
         guard let relay else { return nil }
         let advice = isUsersOwn ? "; nodes must dial the addresses in $PEERS" : ""
-        if let (first, second) = MemberSockets(of: members.processes()).directPair {
+        if let (first, second) = relay.bypass.value ?? MemberSockets(of: members.processes()).directPair {
             return "nodes \(first) and \(second) are connected past the relay, so a cut doesn't hold\(advice)"
         }
         return isUsersOwn && hasLinks && !relay.hasLinkedMembers.value

@@ -13,6 +13,8 @@ protocol MemberProcesses: AnyObject, Sendable {
     func apply(_ fault: Fault) throws
     /// Sets the slow links and syncs, and ends the faults that delay either.
     func surround(with surroundings: Surroundings)
+    /// Whether a member runs, and is known to refuse connections.
+    func isClosed(_ member: Int) -> Bool
     func usage() -> [MemberUsage?]
     /// The members that have ended without a fault. It doesn't block.
     func incidents() -> [NodeIncident]

@@ -3,11 +3,14 @@ import Records
 
 /// Which sockets a cluster's members have open, at one moment.
 struct MemberSockets {
-    /// An established TCP socket. Addresses are as `/proc/net/tcp` writes them: `0100007F:1F90`.
-    private typealias Established = (member: Int, local: Substring, remote: Substring)
+    /// A TCP socket. Addresses are as `/proc/net/tcp` writes them: `0100007F:1F90`.
+    private typealias Entry = (member: Int, local: Substring, remote: Substring)
 
     /// The members by the targets of their descriptors' links, such as `socket:[4711]`.
     private var members: [String: Int] = [:]
+
+    /// Whether the kernel has answered a question about one socket. A socket that it doesn't know is then closed.
+    private static let hasDiagnosis = Guarded(false)
 
     /// - Parameter processes: the processes of each member.
     init(of processes: [[pid_t]]) {
@@ -23,8 +26,19 @@ struct MemberSockets {
     /// The member that has made an accepted connection.
     func member(connectedFrom source: sockaddr_in, to target: sockaddr_in) -> Int? {
         if let inode = Self.inode(from: source, to: target) { return members["socket:[\(inode)]"] }
+        guard !Self.hasDiagnosis.value else { return nil }
         let ports = [source, target].map { UInt16(bigEndian: $0.sin_port) }
         return established.first { [$0.local, $0.remote].map { UInt16($0.suffix(4), radix: 16) } == ports }?.member
+    }
+
+    /// The member that listens at an address; nil if none does.
+    func member(listeningAt address: sockaddr_in) -> Int? {
+        // Without such a connection, the kernel finds the listener that would take it.
+        var stranger = address
+        stranger.sin_port = UInt16(1).bigEndian
+        if let inode = Self.inode(from: address, to: stranger) { return members["socket:[\(inode)]"] }
+        let port = UInt16(bigEndian: address.sin_port)
+        return sockets(inState: "0A").first { UInt16($0.local.suffix(4), radix: 16) == port }?.member
     }
 
     /// Two members that are connected with nothing between them; nil if there are none.
@@ -36,16 +50,30 @@ struct MemberSockets {
         }.first
     }
 
+    private var established: [Entry] { sockets(inState: "01") }
+
     /// Reads the kernel's tables of all sockets, which takes tens of milliseconds.
-    private var established: [Established] {
-        ["/proc/net/tcp", "/proc/net/tcp6"].flatMap { ((try? AtomicFile.read($0)) ?? []).split(separator: 0x0A) }
+    private func sockets(inState state: String) -> [Entry] {
+        ["/proc/net/tcp", "/proc/net/tcp6"].flatMap { Self.lines(of: $0, with: " \(state) ") }
             .compactMap { line in
                 let words = line.split(separator: 0x20, maxSplits: 10)
-                guard words.count > 9, words[3].elementsEqual("01".utf8) else { return nil }
+                guard words.count > 9, words[3].elementsEqual(state.utf8) else { return nil }
                 let text = { (place: Int) in String(decoding: words[place], as: UTF8.self) }
                 // The end of an IPv6 address holds the IPv4 address that it maps.
                 return members["socket:[\(text(9))]"].map { ($0, text(1).suffix(13), text(2).suffix(13)) }
             }
+    }
+
+    /// Most lines are those of closed connections, of which a load may leave tens of thousands.
+    private static func lines(of path: String, with word: String) -> [[UInt8]] {
+        guard let file = fopen(path, "re") else { return [] }
+        defer { fclose(file) }
+        var lines: [[UInt8]] = []
+        var line = [CChar](repeating: 0, count: 512)
+        while fgets(&line, 512, file) != nil {
+            if strstr(line, word) != nil { lines.append(line.withUnsafeBytes { Array($0.prefix(strlen(line))) }) }
+        }
+        return lines
     }
 
     /// Asks the kernel for one socket's inode (sock_diag(7)); nil if it doesn't say.
@@ -70,6 +98,7 @@ struct MemberSockets {
                 recv(netlink, bytes.baseAddress, bytes.count, Int32(MSG_DONTWAIT)) >= inodeOffset + 4,
                 bytes.load(fromByteOffset: 4, as: UInt16.self) == type
             else { return nil }
+            hasDiagnosis.value = true
             return bytes.load(fromByteOffset: inodeOffset, as: UInt32.self)
         }
     }

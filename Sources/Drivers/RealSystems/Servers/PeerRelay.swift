@@ -32,18 +32,28 @@ final class PeerRelay: LinkKeeper, @unchecked Sendable {  // confined to the loo
     private static let connectNanoseconds: UInt64 = 1_000_000_000
 
     private let loop: EventLoop
-    private let processes: @Sendable () -> [[pid_t]]
+    private var owners: SocketOwners
+    /// The member at each port that members have dialled past the relay, or may dial; nil for another program's port.
+    private var portOwners: [UInt16: Int?] = [:]
+    private let memberCount: Int
     private var listeners: [Int32] = []
     private var pipes: [ObjectIdentifier: Pipe] = [:]
     private var links = Links()
     private let relaysClients: Bool
     /// Whether a member has reached another through it.
     let hasLinkedMembers = Guarded(false)
+    /// A member and another that it has dialled past the relay, while their link was to be cut or slow.
+    let bypass = Guarded<(Int, Int)?>(nil)
 
     /// - Parameter processes: returns the processes of each member.
     init(_ layout: Layout, uses: [PortUse], processes: @escaping @Sendable () -> [[pid_t]]) throws {
         loop = try EventLoop(label: "coordbench.relay")
-        (self.processes, relaysClients) = (processes, layout.relaysClients)
+        owners = SocketOwners(processes)
+        relaysClients = layout.relaysClients
+        memberCount = layout.members.count
+        for (member, ports) in layout.ports.enumerated() {
+            for port in ports { portOwners[port] = member }
+        }
         do {
             try loop.queue.sync {
                 for (place, use) in uses.enumerated() where use != .clients || relaysClients {
@@ -65,6 +75,19 @@ final class PeerRelay: LinkKeeper, @unchecked Sendable {  // confined to the loo
                 slow(pipe)
                 pump(pipe)
             }
+        }
+    }
+
+    /// Takes note of a connection that a member makes. Short ones never show in a list of sockets.
+    func noteDial(by member: Int, to target: sockaddr_in) {
+        // The kernel takes 0.0.0.0 for this host.
+        guard [inet_addr(Layout.host), 0].contains(target.sin_addr.s_addr) else { return }
+        loop.perform { [self] in
+            guard links.isImpaired else { return }
+            let port = UInt16(bigEndian: target.sin_port)
+            if portOwners[port] == nil { portOwners.updateValue(owners.listener(at: target), forKey: port) }
+            guard case let other?? = portOwners[port], other != member else { return }
+            if links.isImpaired(between: member, other) { bypass.value = (member, other) }
         }
     }
 
@@ -91,20 +114,17 @@ final class PeerRelay: LinkKeeper, @unchecked Sendable {  // confined to the loo
         _ = try loop.watch(listener, interest: CLINUX_READABLE) { [self] _, _, _ in
             var accepted: [Int32] = []
             while let socket = Socket.accept(listener) { accepted.append(socket) }
-            let sockets = use == .clients ? nil : MemberSockets(of: processes())
             for socket in accepted {
                 let source = Self.address { _ = getpeername(socket, $0, $1) }
                 let target = Self.address { _ = getsockname(socket, $0, $1) }
-                let owner = sockets?.member(connectedFrom: source, to: target)
                 // The one port of a single Redis server is for peers and clients.
-                guard
-                    let sender = owner
-                        ?? (use == .clients || use == .everyone || processes().count == 1 ? Links.client : nil)
-                else {
+                let isForClients = use == .clients || memberCount == 1
+                let sender = isForClients ? Links.client : owners.sender(from: source, to: target)
+                guard sender >= 0 || isForClients || use == .everyone else {
                     Glibc.close(socket)
                     continue
                 }
-                if sender != member, owner != nil { hasLinkedMembers.value = true }
+                if sender != member, sender >= 0 { hasLinkedMembers.value = true }
                 let pipe = try? join(socket, of: sender, to: member, at: port)
                 pipe?.awaitsAddress = use == .announcing
             }

@@ -28,8 +28,12 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
     private var firstEpoch: UInt64?
     private var elections: UInt64?
     private var isSurrounded = false
+    /// A member that took no connections after the restarts.
+    private var closedMember: Int?
     /// Whether the cluster is kept for the next block.
     private var staysUp = false
+    /// How long the members took to be ready.
+    private var startNanoseconds: UInt64 = 0
     private let started = MonotonicClock.now()
     private(set) var firstLeader = NodeID(0)
 
@@ -55,9 +59,10 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
             throw explained(error)
         }
         if kept == nil { try product.warmUp(servers, control) }
+        startNanoseconds = MonotonicClock.now() - started
         // The messages of a block must not reach the next one.
         guard let shelf = request.kept, product.network == nil else { return }
-        staysUp = kept != nil || MonotonicClock.now() - started > shelf.quickStartNanoseconds
+        staysUp = kept != nil || startNanoseconds > shelf.quickStartNanoseconds
     }
 
     /// Checks running servers, and leaves out those that are down if the product can.
@@ -155,7 +160,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
 
     var abilities: DeploymentAbilities {
         var abilities = DeploymentAbilities(
-            surround: surround, redirectClients: { [self] in servers.redirectClients(control) },
+            surround: surround, redirectClients: prepareFinalReads,
             invitation: invitation, shared: self as? any SharedDeployment)
         guard let attendance else { return abilities }
         abilities.presentAddresses = attendance.present.map(\.address)
@@ -163,6 +168,17 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
             abilities.findLeaders = { [control] in shared.leaders(control) }
         }
         return abilities
+    }
+
+    /// Waits for restarted members, whose state is to be read too, and sends the clients to those that hold the data.
+    private func prepareFinalReads() {
+        if let cluster = cluster.value, request.plan.faults.contains(where: { $0.form?.isRestart == true }) {
+            let patience = Patience(nanoseconds: .seconds(5) + 3 * startNanoseconds) { [request] in request.isCancelled
+            }
+            while cluster.layout.members.contains(where: cluster.isClosed), !patience.isOver { Pause.milliseconds(50) }
+            closedMember = cluster.layout.members.first(where: cluster.isClosed)
+        }
+        servers.redirectClients(control)
     }
 
     private func invitation() -> String {
@@ -285,6 +301,10 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
         if let note = Self.note(onWeakReadsIn: trial) { seen.notes.append(note) }
         seen.extras["elections"] = elections.map { Double($0) }
         seen.staysUp = staysUp
+        if let closedMember { seen.blindSpots.append("node \(closedMember) took no connections after its restart") }
+        if trial.plan.systemFile != nil, trial.plan.hasCuts, product.network == nil, let reason = CallFilter.obstacle {
+            seen.notes.append("short connections past the relay can't be seen here: \(reason)")
+        }
         seen.leak = leak
         seen.lacksSyncs = missesSlowSyncs
         guard let cluster = cluster.value else { return seen }

@@ -45,6 +45,8 @@ final class SpreadCluster: MemberProcesses {
     /// Does nothing, since plans with surroundings are refused.
     func surround(with surroundings: Surroundings) {}
 
+    func isClosed(_ member: Int) -> Bool { false }
+
     func usage() -> [MemberUsage?] {
         askAll(.usage).enumerated().map { member, answer in
             (try? answer.wait().value(as: [MemberUsage?].self))?.dropFirst(member).first ?? nil
