@@ -4,7 +4,7 @@ import UserText
 public struct Counterexample: Sendable, Hashable, Codable {
     /// One event of the window: something an actor did between two instants.
     public struct Event: Sendable, Hashable, Codable {
-        /// The client or node, for example `client 7`.
+        /// The client or node, for example `c7`.
         public var actor: String
         /// The operation and its result, for example `get k3 → #12`.
         public var label: String
@@ -14,6 +14,8 @@ public struct Counterexample: Sendable, Hashable, Codable {
         public var endNanoseconds: UInt64?
         /// Whether this is the event that can't be explained; `nil` if it isn't marked as such.
         public var isOffender: Bool?
+        /// The node whose answer completed the operation; nil if that isn't known.
+        package var node: Int?
 
         /// An event of `actor` from `startNanoseconds` to `endNanoseconds` (`nil`: it never ended).
         public init(
@@ -25,6 +27,16 @@ public struct Counterexample: Sendable, Hashable, Codable {
             self.endNanoseconds = endNanoseconds
             self.isOffender = isOffender ? true : nil
         }
+
+        /// The event, marked as the one that can't be explained.
+        package var asOffender: Event {
+            var marked = self
+            marked.isOffender = true
+            return marked
+        }
+
+        /// The actor with the node that answered it, for example `c2 at node 1`.
+        package var actorAndNode: String { node.map { "\(actor) at node \($0)" } ?? actor }
     }
 
     /// A transaction of a dependency cycle, and why it must come before the next one.
@@ -113,7 +125,7 @@ private struct EventTable {
                 from: rank(event.startNanoseconds, in: instants), to: end.map { rank($0, in: instants) }, instants.count
             )
             rows.append([
-                event.actor, event.label, String(event.startNanoseconds - origin),
+                event.actorAndNode, event.label, String(event.startNanoseconds - origin),
                 end.map { String($0 >= origin ? $0 - origin : 0) } ?? "never", bar,
                 event.isOffender == true ? Self.offender : "",
             ])

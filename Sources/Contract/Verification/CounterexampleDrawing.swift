@@ -44,7 +44,7 @@ struct CounterexampleDrawing {
         self.example = example
         let ends = example.events.compactMap(\.endNanoseconds)
         instants = Set(example.events.map(\.startNanoseconds) + ends).sorted()
-        laneLeft = Self.margin + (example.events.map { Self.width(of: $0.actor) }.max() ?? 0) + 20
+        laneLeft = Self.margin + (example.events.map { Self.width(of: $0.actorAndNode) }.max() ?? 0) + 20
         places = Self.places(of: instants, from: laneLeft)
         layOutLanes()
         let reach = lanes.flatMap(\.bars).map(\.reach).max() ?? 0
@@ -73,10 +73,10 @@ struct CounterexampleDrawing {
         var order: [String] = []
         var bars: [String: [Bar]] = [:]
         for event in example.events {
-            if bars[event.actor] == nil { order.append(event.actor) }
+            if bars[event.actorAndNode] == nil { order.append(event.actorAndNode) }
             let left = place(event.startNanoseconds)
             let right = event.endNanoseconds.map { max(place($0), left + 6) } ?? lastPlace + 40
-            bars[event.actor, default: []].append(Bar(event: event, left: left, right: right))
+            bars[event.actorAndNode, default: []].append(Bar(event: event, left: left, right: right))
         }
         for actor in order {
             var own = bars[actor] ?? []
@@ -163,7 +163,7 @@ struct CounterexampleDrawing {
         return [
             "<rect class=\"\(styles)\" x=\"\(bar.left.short)\" y=\"\((top + 18).short)\" "
                 + "width=\"\((bar.right - bar.left).short)\" height=\"14\" rx=\"3\">"
-                + "<title>\(XMLText.escaped("\(event.actor): \(event.label), \(length)"))</title></rect>",
+                + "<title>\(XMLText.escaped("\(event.actorAndNode): \(event.label), \(length)"))</title></rect>",
             Self.text(event.label, x: bar.left, y: top + 13, style: isOffender ? "blame" : "label"),
         ]
     }

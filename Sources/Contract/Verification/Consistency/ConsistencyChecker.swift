@@ -63,7 +63,13 @@ public enum ConsistencyChecker {
             switch judge(group, now + share, budget.memoBytes) {
             case .holds, .notApplicable: continue
             case .violated(let reason, let window):
-                let few = ViolationWindow(window) { judge($0[0], ContinuousClock.now + .milliseconds(20), 16 << 20) }
+                let again = { (few: [KeyGroup]) in judge(few[0], ContinuousClock.now + .milliseconds(20), 16 << 20) }
+                let few =
+                    if model == .session, case .holds = SequentialConsistency.contradiction(group) {
+                        ViolationWindow(searched: [group], stuck: window, judge: again)
+                    } else {
+                        ViolationWindow(witnesses: window, in: group, judge: again)
+                    }
                 return .violated(few.violation(of: model, key: group[0].key, reason))
             case .unknown(let reason):
                 if case .correct = finding { finding = .unknown(reason: "key \(group[0].key): \(reason)") }

@@ -13,6 +13,13 @@ public struct ConsistencyViolation: Sendable, Hashable {
     /// Whether the operations violate the model for any initial value of the key. If false, the key starts absent.
     public var isWhateverCameBefore: Bool
     var symptom: Counterexample.Symptom?
+    var caveat: Caveat?
+
+    /// A note on operations that are left out.
+    enum Caveat: String {
+        case earlierWrites = "an update replaced a value whose write isn't shown; the violation doesn't depend on that"
+        case unreduced = "no short proof was found; these are only the operations at which the search ended"
+    }
 
     /// Creates a violation, removing duplicate operations.
     public init(
@@ -29,18 +36,20 @@ public struct ConsistencyViolation: Sendable, Hashable {
     }
 
     /// The maximum number of events shown.
-    private static let shown = 24
+    static let mostShown = 48
+    /// The number of events shown at each end of a longer window.
+    private static let shownAtEnds = 12
 
     /// A readable counter-example that uses the history's names. The middle of a long window is omitted.
     public func counterexample(names: HistoryNames = .numbers) -> Counterexample {
-        let shown =
-            operations.count <= Self.shown
-            ? operations : Array(operations.prefix(Self.shown / 2) + operations.suffix(Self.shown / 2))
+        let middle = operations.count > Self.mostShown ? Self.shownAtEnds..<operations.count - Self.shownAtEnds : 0..<0
+        let shown = operations.enumerated().filter { !middle.contains($0) || $1 == offender }.map(\.element)
         let symptom = names.wording == .mutex ? nil : symptom
         var notes = symptom == nil ? [] : ["  formally: \(reason)"]
         if isWhateverCameBefore { notes.append("  whatever the key held before") }
+        if let caveat { notes.append("  \(caveat.rawValue)") }
         if operations.count > shown.count {
-            notes.append("  ... and \(operations.count - shown.count) more between them")
+            notes.append("  ... and \(operations.count - shown.count) more between them, which the proof may need")
         }
         let place = names.wording == .store ? key.map { "key \(names.keyText($0)): " } ?? "" : ""
         var example = Counterexample(

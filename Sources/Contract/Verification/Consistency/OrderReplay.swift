@@ -179,11 +179,14 @@ private struct KeyReplay {
     private func finding(_ event: Int, _ state: UInt64) -> Finding {
         let operation = places.history[events[event]]
         let shown = events[max(0, event - 5)...event]
+        // Many reads may lie between the operation and the write that it contradicts.
+        let lastWrite = events[..<event].last { places.history[$0].writes }
+        let earlier = lastWrite.flatMap { shown.contains($0) ? nil : [$0] } ?? []
         let possible = unknown.filter { bounds[$0] ?? 0 < limit(events[event]) }.prefix(6)
         return Finding(
             summary: "\(operation) of client \(operation.client) doesn't follow from the writes before its place, "
                 + "which leave \(ValueIdentity.text(state))",
-            operations: Array(shown) + possible,
+            operations: earlier + shown + possible, offender: events[event],
             notes: possible.isEmpty ? [] : ["  writes without an answer, shown as unended, don't explain it either"])
     }
 }

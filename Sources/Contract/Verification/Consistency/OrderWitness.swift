@@ -52,7 +52,9 @@ public enum OrderWitness {
         return .violated(
             Counterexample(
                 summary: "not sequential in the recorded order: \(finding.summary)",
-                events: finding.operations.map { places.history[$0].event }, notes: notes))
+                events: finding.operations.map {
+                    $0 == finding.offender ? places.history[$0].event.asOffender : places.history[$0].event
+                }, notes: notes))
     }
 }
 
@@ -60,6 +62,7 @@ public enum OrderWitness {
 struct Finding {
     var summary: String
     var operations: [Int]
+    var offender: Int
     var notes: [String] = []
 }
 
@@ -102,7 +105,7 @@ struct Places {
     func sharedPlace() -> Finding? {
         let writes = answered.filter { history[$0].kind != .get }.sorted { positions[$0] < positions[$1] }
         for (first, second) in zip(writes, writes.dropFirst()) where positions[first] == positions[second] {
-            return Finding(summary: "two writes have the same place", operations: [first, second])
+            return Finding(summary: "two writes have the same place", operations: [first, second], offender: second)
         }
         return nil
     }
@@ -111,7 +114,8 @@ struct Places {
     func brokenProgramOrder() -> Finding? {
         for (earlier, later) in programOrder(answered) where !isInOrder(earlier, later) {
             return Finding(
-                summary: "client \(history[later].client) went back in the order", operations: [earlier, later])
+                summary: "client \(history[later].client) went back in the order", operations: [earlier, later],
+                offender: later)
         }
         return nil
     }
@@ -120,7 +124,9 @@ struct Places {
     func brokenRealTime() -> Finding? {
         let writes = answered.filter { history[$0].kind != .get }
         for (earlier, later) in latestBefore(writes, among: writes) where positions[earlier] > positions[later] {
-            return Finding(summary: "a write has its place before one that had ended", operations: [earlier, later])
+            return Finding(
+                summary: "a write has its place before one that had ended", operations: [earlier, later],
+                offender: later)
         }
         return nil
     }

@@ -19,8 +19,8 @@ enum SequentialConsistency {
         switch search.judge() {
         case .holds, .notApplicable: return .correct
         case .unknown(let reason): return .unknown(reason: reason)
-        case .violated(let reason, _):
-            let few = ViolationWindow(groups.flatMap { group in (0..<group.count).map { group[$0] } }) { groups in
+        case .violated(let reason, let stuck):
+            let few = ViolationWindow(searched: groups, stuck: stuck) { groups in
                 var search = SequentialSearch(
                     SequentialHistory(groups), deadline: ContinuousClock.now + .milliseconds(20), memoBytes: 16 << 20)
                 return search.judge()
@@ -33,13 +33,14 @@ enum SequentialConsistency {
     private static func violation(_ groups: [KeyGroup]) -> ConsistencyViolation? {
         for group in groups {
             guard case .violated(let reason, let window) = contradiction(group) else { continue }
-            let few = ViolationWindow(window) { contradiction($0[0]) }
+            let few = ViolationWindow(witnesses: window, in: group) { contradiction($0[0]) }
             return few.violation(of: .sequential, key: group[0].key, reason)
         }
         return nil
     }
 
-    private static func contradiction(_ group: KeyGroup) -> KeyJudgement {
+    /// Finds a violation on one key without a search.
+    static func contradiction(_ group: KeyGroup) -> KeyJudgement {
         let judgement = NoThinAir.judge(group, inRealTime: false)
         if case .violated = judgement { return judgement }
         return SessionGuarantees.contradiction(group, KeyVersions(group)) ?? .holds

@@ -2,12 +2,11 @@
 ///
 /// Only removals that keep a valid history valid are tried, so a violation in the remainder proves a violation in the
 /// whole. Two kinds of operation qualify: read-only operations, and writes of a value that no remaining operation
-/// needs, provided every result on that key requires one exact state.
+/// needs, provided every remaining result on that key requires one exact state.
 struct WindowReduction {
     /// The indices of the remaining operations.
     private(set) var kept: [Int]
     private let operations: [KeyValueOperation]
-    private let isExact: [UInt32: Bool]
 
     /// Reduces `operations`, for which `isViolated` holds, until no more can be removed or `deadline` passes.
     init(
@@ -16,7 +15,6 @@ struct WindowReduction {
     ) {
         self.operations = operations
         kept = Array(operations.indices)
-        isExact = Dictionary(grouping: operations, by: \.key).mapValues { $0.allSatisfy(Self.isExact) }
         var size = max(1, operations.count / 2)
         while ContinuousClock.now < deadline {
             let before = kept.count
@@ -58,14 +56,17 @@ struct WindowReduction {
         let members = Set(kept[chunk])
         var reads = members.filter { KeyValueModel.isReadOnly(operations[$0]) }
         var needed: [UInt32: Set<UInt64>] = [:]
+        var inexactKeys: Set<UInt32> = []
         for position in kept where !reads.contains(position) {
+            if !Self.isExact(operations[position]) { inexactKeys.insert(operations[position].key) }
             if let value = operations[position].valueNeeded {
                 needed[operations[position].key, default: []].insert(value)
             }
         }
         for position in members.subtracting(reads) {
             let operation = operations[position]
-            guard isExact[operation.key] == true, needed[operation.key]?.contains(operation.valueLeft) != true else {
+            guard !inexactKeys.contains(operation.key), needed[operation.key]?.contains(operation.valueLeft) != true
+            else {
                 continue
             }
             reads.insert(position)

@@ -37,7 +37,7 @@ public enum LinearizabilityChecker {
             switch zones.judge() {
             case .holds: continue
             case .violated(let reason, let witnesses):
-                return violation(group, reason, SearchWindow(witnesses: witnesses))
+                return violation(group, reason, zones.window(of: witnesses))
             case .unknown, .notApplicable: hard.append((group, kinds))
             }
         }
@@ -65,6 +65,7 @@ public enum LinearizabilityChecker {
         var violation = ConsistencyViolation(
             model: .linearizable, key: group[0].key, reason: reason, operations: window.operations,
             offender: window.offender, isWhateverCameBefore: window.isCut)
+        violation.caveat = window.caveat
         violation.symptom = Counterexample.Symptom(of: window.operations, in: group)
         return .violated(violation)
     }

@@ -75,7 +75,11 @@ public struct LinearizabilityPieces: Sendable {
         guard case .violated(let violation) = finding, !isFirstPiece else { return finding.verdict() }
         var counterexample = violation.counterexample()
         if violation.operations.contains(where: { $0.client == keeper }) {
-            counterexample.notes.append("  client \(keeper) represents the key's value at the last pause of the load")
+            for place in counterexample.events.indices
+            where counterexample.events[place].actor == HistoryNames.numbers.actor(keeper) {
+                counterexample.events[place].actor = "pause"
+            }
+            counterexample.notes.append("  'pause' represents the key's value at the last pause of the load")
         } else if violation.operations.count == 1 {
             // A stale read looks like this, because the write that it saw was discarded with its piece.
             counterexample.notes.append("  or the value was written and overwritten before the last pause of the load")

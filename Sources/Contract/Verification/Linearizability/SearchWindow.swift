@@ -13,6 +13,7 @@ struct SearchWindow {
     private(set) var offender: KeyValueOperation?
     /// Whether the beginning was cut off.
     private(set) var isCut = false
+    private(set) var caveat: ConsistencyViolation.Caveat?
 
     private static let patience = Duration.seconds(1)
     private static let shown = 24
@@ -26,6 +27,12 @@ struct SearchWindow {
 
     /// The window of a history whose search got no further than `event`.
     init(_ history: SearchHistory, upTo event: Int) {
+        if let pair = Self.equalCounts(history.recorded) {
+            operations = pair
+            offender = pair.max { $0.returnedNanoseconds < $1.returnedNanoseconds }
+            isCut = true
+            return
+        }
         let all = history.recorded.map { Part(recorded: $0, relied: $0) }
         let deadline = ContinuousClock.now + Self.patience
         let ends = [0, 4, 12, 28, 60, 124].map { min(event + $0, history.events.count - 1) }
@@ -42,16 +49,19 @@ struct SearchWindow {
         }
         // Minimisation ran out of time. Show the last operations before the search got stuck.
         operations = prefixes[0].suffix(Self.shown).map(\.recorded)
+        caveat = .unreduced
     }
 
     /// The window of a few operations that are known to be wrong by themselves.
-    init(witnesses: [KeyValueOperation]) {
+    ///
+    /// - Parameter relied: returns the form of an operation that the proof relies on.
+    init(witnesses: [KeyValueOperation], relied: (KeyValueOperation) -> KeyValueOperation) {
         var seen: Set<KeyValueOperation> = []
         let distinct = witnesses.filter { seen.insert($0).inserted }
             .sorted {
                 ($0.invokedNanoseconds, $0.returnedNanoseconds) < ($1.invokedNanoseconds, $1.returnedNanoseconds)
             }
-        self.init(distinct.map { Part(recorded: $0, relied: $0) }, isCut: false)
+        self.init(distinct.map { Part(recorded: $0, relied: relied($0)) }, isCut: false)
     }
 
     /// The window of operations that are wrong by themselves.
@@ -63,6 +73,19 @@ struct SearchWindow {
         let parts = reduction.kept.map { all[$0] }
         operations = parts.map(\.recorded)
         offender = Self.offender(parts, isCut: isCut)
+        if parts.contains(where: { $0.relied.kind != $0.recorded.kind }) { caveat = .earlierWrites }
+    }
+
+    /// Two updates with the same answer, of a counter or a list that only grows. The history of such a key can't be cut.
+    private static func equalCounts(_ operations: some Sequence<KeyValueOperation>) -> [KeyValueOperation]? {
+        let writes = operations.filter(\.writes)
+        let isCounter = writes.allSatisfy { $0.kind == .increment && Int64(bitPattern: $0.argument) > 0 }
+        guard isCounter || writes.allSatisfy({ $0.kind == .append }) else { return nil }
+        var byAnswer: [UInt64: KeyValueOperation] = [:]
+        for write in writes where write.isTold {
+            if let other = byAnswer.updateValue(write, forKey: write.result), other != write { return [other, write] }
+        }
+        return nil
     }
 
     /// The operations as they were known at time `end`.

@@ -142,11 +142,11 @@ struct ZoneCheck {
         case .afterInitial(let zone)?:
             return .violated(
                 reason: "a read of the initial value after another value was in place",
-                window: witnesses([0]) + witnesses([zone]))
+                window: witnesses([0, zone]))
         case .between(let first, let second)?:
             return .violated(
                 reason: "two values that must each come before the other",
-                window: witnesses([first]) + witnesses([second]))
+                window: witnesses([first, second]))
         }
     }
 
@@ -159,7 +159,7 @@ struct ZoneCheck {
         case .replacedTwice(let number, let first, let second):
             return .violated(
                 reason: "one value replaced by two successful updates",
-                window: witnesses([number]) + witnesses([first]) + witnesses([second]))
+                window: witnesses([number, first, second]))
         case .outOfOrder(let chain):
             return .violated(reason: "values that follow each other out of order", window: witnesses(chain))
         case .circular(let chain):
@@ -186,11 +186,11 @@ struct ZoneCheck {
             let initial = chains.first { $0[0] == 0 } ?? []
             return .violated(
                 reason: "the initial value, or what was made from it, seen after another was in place",
-                window: witnesses(initial) + witnesses(chains[chain]))
+                window: witnesses(conflict(initial, chains[chain])))
         case .between(let first, let second)?:
             return .violated(
                 reason: "answers that disagree about the order of two writes",
-                window: witnesses(chains[first]) + witnesses(chains[second]))
+                window: witnesses(conflict(chains[first], chains[second])))
         }
     }
 
@@ -204,31 +204,75 @@ struct ZoneCheck {
         (0..<group.count).lazy.map { group[$0] }.filter(isIncluded)
     }
 
-    /// The operations that fix the zone of a chain of clusters: the first to return, the last to begin, and the writes
-    /// from the earliest to the latest of the clusters that these belong to.
-    private func witnesses(_ chain: [Int]) -> [KeyValueOperation] {
-        let firstReturn = chain.reduce(.max) { min($0, clusters[$1].firstReturn) }
-        let lastInvoked = chain.reduce(0) { max($0, clusters[$1].lastInvoked) }
-        let ends = chain.indices.filter {
-            clusters[chain[$0]].firstReturn == firstReturn || clusters[chain[$0]].lastInvoked == lastInvoked
+    /// Short stretches of two chains that must still each come before the other.
+    private func conflict(_ first: [Int], _ second: [Int]) -> [Int] {
+        let shortened = stretch(of: first, against: second)
+        return shortened + stretch(of: second, against: shortened)
+    }
+
+    /// The shortest stretch of a chain with a cluster that must precede `rival`, and one that must follow it.
+    private func stretch(of chain: [Int], against rival: [Int]) -> [Int] {
+        let firstReturn = rival.reduce(.max) { min($0, clusters[$1].firstReturn) }
+        let lastInvoked = rival.reduce(0) { max($0, clusters[$1].lastInvoked) }
+        var shortest = chain[...]
+        var early: Int?
+        var late: Int?
+        for (place, number) in chain.enumerated() {
+            if number == 0 || clusters[number].firstReturn < lastInvoked { early = place }
+            if rival[0] == 0 || clusters[number].lastInvoked > firstReturn { late = place }
+            guard let early, let late, abs(early - late) + 1 < shortest.count else { continue }
+            shortest = chain[min(early, late)...max(early, late)]
         }
-        // Also show the value that the first of these clusters replaced.
-        let shown = Set(chain[max(0, (ends.min() ?? 0) - 1)...(ends.max() ?? 0)].map { clusters[$0].value })
-        var isFirstFound = false
-        var isLastFound = false
+        return Array(shortest)
+    }
+
+    /// Adds the later clusters which prove that a write without an answer and without a reader took effect.
+    private func addingProofs(to shown: [Int]) -> Set<Int> {
+        var all = Set(shown)
+        let unproven = shown.filter { $0 != 0 && clusters[$0].firstReturn == .max }
+        if unproven.isEmpty { return all }
+        var predecessors: [Int: Int] = [:]
+        for (cluster, value) in replaced { predecessors[cluster] = numbers.number(of: value) }
+        var proofs: [Int: Int] = [:]
+        for var later in clusters.indices where clusters[later].firstReturn != .max {
+            while let earlier = predecessors[later], clusters[earlier].firstReturn == .max, proofs[earlier] == nil {
+                proofs[earlier] = later
+                later = earlier
+            }
+        }
+        for var cluster in unproven {
+            while let proof = proofs[cluster], all.insert(proof).inserted { cluster = proof }
+        }
+        return all
+    }
+
+    /// The operations that fix the zones of clusters: the write, the first to return and the last to begin.
+    private func witnesses(_ shown: [Int]) -> [KeyValueOperation] {
+        let shown = addingProofs(to: shown)
+        var withoutFirst = shown
+        var withoutLast = shown
         return operations { operation in
             let value = operation.kind == .get ? operation.result : transition(operation)?.to
-            guard let value, shown.contains(value) else { return false }
-            var isWitness = operation.kind != .get
-            if !isFirstFound, operation.hasReturned, operation.returnedNanoseconds == firstReturn {
-                isFirstFound = true
-                isWitness = true
-            }
-            if !isLastFound, operation.invokedNanoseconds == lastInvoked {
-                isLastFound = true
-                isWitness = true
-            }
-            return isWitness
+            guard let value, let number = numbers.number(of: value), shown.contains(number) else { return false }
+            let cluster = clusters[number]
+            let isFirst = operation.returnedNanoseconds == cluster.firstReturn && withoutFirst.remove(number) != nil
+            let isLast = operation.invokedNanoseconds == cluster.lastInvoked && withoutLast.remove(number) != nil
+            return operation.kind != .get || isFirst || isLast
+        }
+    }
+
+    /// The window of a violation that ``judge()`` has found.
+    ///
+    /// An update counts as a plain write if the write of the value that it replaced isn't shown. Otherwise the update
+    /// would look wrong for that reason alone, and the reduction would drop the real violation.
+    func window(of witnesses: [KeyValueOperation]) -> SearchWindow {
+        let shown = Set(witnesses.compactMap { transition($0)?.to } + [ValueIdentity.absent])
+        return SearchWindow(witnesses: witnesses) { operation in
+            guard case (let from?, let to)? = transition(operation), !shown.contains(from),
+                numbers.number(of: from) != nil
+            else { return operation }
+            let span = (operation.invokedNanoseconds, operation.returnedNanoseconds)
+            return .put(operation.key, to, operation.outcome, by: operation.client, span)
         }
     }
 }
