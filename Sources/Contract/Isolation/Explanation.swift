@@ -18,16 +18,64 @@ struct Explanation {
     private func owner(_ step: Int) -> Int { Int(versions.owner[step]) }
     private func name(of step: Int) -> String { words.name(owner(step)) }
 
-    private func example(_ summary: String, _ transactions: [Int], on keys: Set<Int32>) -> Counterexample {
-        let events = Set(transactions).map { number in
+    /// - Parameter offender: by default, the committed transaction that ended last.
+    /// - Parameter witnesses: reads by other transactions that the proof needs.
+    private func example(
+        _ summary: String, _ transactions: [Int], on keys: Set<Int32>, offender: Int? = nil, witnesses: [Int] = []
+    ) -> Counterexample {
+        let shown = Set(transactions + witnesses.map(owner)).sorted()
+        let keys = keys.union(witnesses.map { history.steps[$0].key })
+        let offender = offender ?? lastCommitted(of: transactions) ?? lastCommitted(of: shown)
+        let events = shown.map { number in
             let transaction = history.transactions[number]
             return Counterexample.Event(
                 actor: words.actor(number), label: words.steps(of: number, on: keys),
                 startNanoseconds: transaction.invoked,
-                endNanoseconds: transaction.outcome == .unknown ? nil : transaction.returned)
+                endNanoseconds: transaction.outcome == .unknown ? nil : transaction.returned,
+                isOffender: number == offender)
         }
         return Counterexample(
             summary: summary, events: events, notes: history.naming.map { [$0] } ?? [], unit: history.unit)
+    }
+
+    private func lastCommitted(of transactions: [Int]) -> Int? {
+        transactions.filter { history.transactions[$0].outcome == .committed }
+            .max { history.transactions[$0].returned < history.transactions[$1].returned }
+    }
+
+    // MARK: Witnesses
+
+    /// A read that has seen a write; nil if none has.
+    private func read(showing write: Int) -> Int? {
+        let step = history.steps[write]
+        if versions.position[write] > 0 {
+            return history.shortestRead(of: Int(step.key), reaching: Int(versions.position[write]))
+        }
+        return history.steps.firstIndex { read in
+            guard read.key == step.key else { return false }
+            if read.kind == .readValue { return read.value == step.value }
+            return read.kind == .readStray && read.value >= 0
+                && history.strayReads[Int(read.value)].elements.contains(step.value)
+        }
+    }
+
+    private func writes(of transaction: Int) -> [Int] {
+        history.transactions[transaction].steps.filter { history.steps[$0].isWriting }
+    }
+
+    /// For each transaction without an answer, a read which shows that it has committed.
+    private func readsShowingCommits(of transactions: [Int]) -> [Int] {
+        transactions.filter { history.transactions[$0].outcome == .unknown }.compactMap {
+            writes(of: $0).lazy.compactMap(read(showing:)).first
+        }
+    }
+
+    /// The read that shows the order of the two appends of a ww dependency.
+    private func read(ordering edge: DependencyGraph.Edge) -> Int? {
+        guard edge.dependency == .writeWrite else { return nil }
+        let key = Int(history.steps[Int(edge.step)].key)
+        let position = Int(versions.position[Int(edge.step)])
+        return history.shortestRead(of: key, reaching: position > 0 ? position : history.lists[key].count)
     }
 
     // MARK: Without a cycle
@@ -35,7 +83,8 @@ struct Explanation {
     func example(of anomaly: Anomaly, _ evidence: Versions.Evidence) -> Counterexample {
         func example(_ text: String, _ steps: Int...) -> Counterexample {
             self.example(
-                "\(anomaly.rawValue), \(anomaly.meaning): \(text)", steps.map(owner), on: [history.steps[steps[0]].key])
+                "\(anomaly.rawValue), \(anomaly.meaning): \(text)", steps.map(owner), on: [history.steps[steps[0]].key],
+                offender: owner(steps[0]))
         }
         switch evidence {
         case .value(let read, let value):
@@ -81,9 +130,14 @@ struct Explanation {
     /// The counter-example of a search that has found no execution.
     func example(refuting level: String, _ transactions: [Int]) -> Counterexample {
         let shown = Array(transactions.prefix(Self.mostTransactions))
+        let appends = shown.flatMap(writes).filter { versions.position[$0] > 0 }
+        let lastAppends = Dictionary(grouping: appends) { history.steps[$0].key }.values.compactMap { appends in
+            appends.max { versions.position[$0] < versions.position[$1] }
+        }
         var example = example(
             "not \(level): every order of the writes of \(transactions.count) transactions leads to a cycle",
-            shown, on: Set(shown.flatMap { history.steps[history.transactions[$0].steps].map(\.key) }))
+            shown, on: Set(shown.flatMap { history.steps[history.transactions[$0].steps].map(\.key) }),
+            witnesses: lastAppends.compactMap(read(showing:)) + readsShowingCommits(of: shown))
         if shown.count < transactions.count { example.notes.append("the first \(shown.count) of them are shown") }
         return example
     }
@@ -98,9 +152,12 @@ struct Explanation {
         let keys = Set(
             shown.filter { edges[$0].dependency != .realTime }.map { history.steps[Int(edges[$0].step)].key })
         let order = shown.count < edges.count ? ["\(edges.count) transactions"] : members.map(words.name)
+        let reads = shown.compactMap { read(ordering: edges[$0]) } + readsShowingCommits(of: members)
+        let witnesses = Set(reads).filter { !members.contains(owner($0)) }.sorted()
         var example = example(
             "\(title(of: cycle)): \(order.joined(separator: ", ")) must each come before the next, and the last before "
-                + "the first", members, on: keys)
+                + "the first", members, on: keys, witnesses: witnesses)
+        example.notes += witnesses.map { "outside the cycle, \(words.actor(owner($0))) \(words.read($0))" }
         var links: [Counterexample.Link] = []
         for (place, next) in zip(shown, Array(shown.dropFirst()) + [edges.count]) {
             links.append(link(edges[place], on: keys))

@@ -17,7 +17,7 @@ extension TransactionHistory {
                 one.outcome == .committed ? .ok : one.outcome == .aborted ? .fail : .info,
                 invoked: one.invoked, returned: one.returned)
         }
-        let hasRegisters = steps.contains { $0.kind == .write }
+        let hasRegisters = steps.contains { $0.kind == .write || $0.kind == .readValue }
         let flags = ["--model", hasRegisters ? "rw-register" : "list-append", "--consistency", level.rawValue]
         return JepsenHistory(operations, checkFlags: flags) { place, isCompletion in
             let own = steps[transactions[place].steps].compactMap { text(of: $0, isAnswered: isCompletion) }

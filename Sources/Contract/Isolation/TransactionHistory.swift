@@ -63,7 +63,8 @@ package struct TransactionHistory: Sendable {
     /// The longest list that was read at each key.
     private(set) var lists: [[Int64]] = []
     private(set) var strayReads: [StrayRead] = []
-    private(set) var gaps = 0
+    /// The number of elements of lists that no answer has shown.
+    package private(set) var gaps = 0
     private var keyPlaces = ProbingTable<UInt64>()
     private var symbols: [String] = []
     /// Why the history can't prove a level, whatever its transactions are.

@@ -53,7 +53,7 @@ struct SetTests {
         ])
     func refused(text: String) { #expect(throws: HistoryError.self) { try check(text) } }
 
-    @Test("the verdict on linearizability agrees with an exhaustive search")
+    @Test("an exhaustive search agrees with the verdict on linearizability, and refutes the shown operations")
     func exhaustive() throws {
         typealias Operation = (added: Int?, answer: Set<Int>, isAnswered: Bool, start: Int, end: Int)
         func fits(_ left: [Operation], _ state: Set<Int>) -> Bool {
@@ -67,6 +67,7 @@ struct SetTests {
                 }
         }
         var words: Set<String> = []
+        let element = /(?:add|with|without) (\d)/
         for seed in UInt64(1)...1_500 {
             var random = SeededGenerator(seed: seed)
             var times = Array(0..<10)
@@ -86,6 +87,17 @@ struct SetTests {
             let verdict = try check(lines.joined(separator: ";")).verdict(isLinearizable: true)
             try #require(verdict.isViolated != fits(operations, []), "\(lines): \(verdict)")
             words.insert(verdict.word)
+            guard let events = verdict.counterexample?.events else { continue }
+            // Only the elements that the labels name count. An add that isn't shown may have had no effect.
+            let named = Set(events.flatMap { $0.label.matches(of: element).compactMap { Int($0.1) } })
+            let shown = operations.enumerated().compactMap { process, operation -> Operation? in
+                var part = operation
+                part.answer.formIntersection(named)
+                if events.contains(where: { $0.actor == "process \(process)" }) { return part }
+                part.isAnswered = false
+                return part.added.map(named.contains) == true ? part : nil
+            }
+            try #require(!fits(shown, []) && events.count { $0.isOffender == true } == 1, "\(lines): \(events)")
         }
         #expect(words.count == 3)
     }

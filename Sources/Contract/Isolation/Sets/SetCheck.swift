@@ -84,8 +84,8 @@ package struct SetCheck {
         for (place, element) in history.elements.enumerated() where element.adds == 1 {
             guard let read = element.repeatingRead else { continue }
             return example(
-                "\(name(of: read)) has \(element.name) twice, which was added once", offender: event(read, about: place)
-            )
+                "\(name(of: read)) has \(element.name) twice, which was added once",
+                element.firstBegun.map { [event($0, adding: place)] } ?? [], offender: event(read, about: place))
         }
         return nil
     }
@@ -133,7 +133,7 @@ package struct SetCheck {
         let (one, two) = (history.elements[missed].name, history.elements[extra].name)
         return example(
             "not linearizable: \(name(of: other)) has \(one) without \(two), and \(name(of: read)) has \(two) without \(one)",
-            [event(other, about: missed)], offender: event(read, about: missed))
+            [event(other, about: missed, extra)], offender: event(read, about: missed, extra))
     }
 
     /// Reads are ordered by their sizes, and an add comes just before the smallest read with its element. Operations of
@@ -180,7 +180,8 @@ package struct SetCheck {
         let since = later.isRead ? "the read began" : "the add of \(history.elements[later.place].name), which it has"
         return example(
             "not linearizable: \(name(of: read)) lacks \(history.elements[missed].name), which was in the set before \(since)",
-            known + begun, offender: event(read, about: missed))
+            known + begun, offender: later.isRead ? event(read, about: missed) : event(read, about: missed, later.place)
+        )
     }
 
     // MARK: Reads and elements
@@ -225,18 +226,14 @@ package struct SetCheck {
         event(add, "add \(history.elements[element].name)")
     }
 
-    private func event(_ read: Int, about element: Int) -> Counterexample.Event {
-        event(
-            history.reads[read].span,
-            "read → set of \(size(of: read)) \(has(read, element) ? "with" : "without") \(history.elements[element].name)"
-        )
+    private func event(_ read: Int, about elements: Int...) -> Counterexample.Event {
+        let facts = elements.map { "\(has(read, $0) ? "with" : "without") \(history.elements[$0].name)" }
+        return event(history.reads[read].span, "read → set of \(size(of: read)) \(facts.joined(separator: ", "))")
     }
 
     private func example(_ summary: String, _ events: [Counterexample.Event] = [], offender: Counterexample.Event)
         -> Counterexample
     {
-        var offender = offender
-        offender.isOffender = true
-        return Counterexample(summary: summary, events: events + [offender], unit: history.unit)
+        Counterexample(summary: summary, events: events + [offender.asOffender], unit: history.unit)
     }
 }

@@ -57,7 +57,7 @@ public enum AtomicityChecker {
         return .violated(
             Counterexample(
                 summary: "conservation: an audit found \(wrong.total) in all, not \(total)",
-                events: [wrong.event] + concurrent.prefix(12).map(\.event)))
+                events: [wrong.event.asOffender] + concurrent.prefix(12).map(\.event)))
     }
 
     private static func conservation(_ history: BankHistory, _ final: [Int64]) -> Verdict {

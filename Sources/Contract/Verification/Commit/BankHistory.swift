@@ -100,6 +100,8 @@ public struct AuditRecord: Sendable, Hashable {
     public var invokedNanoseconds: UInt64
     /// When it was answered, in nanoseconds.
     public var returnedNanoseconds: UInt64
+    /// The user that has read; nil if that isn't known.
+    package var user: UInt32?
 
     /// An audit that found `total`.
     public init(total: Int64, invokedNanoseconds: UInt64, returnedNanoseconds: UInt64) {
@@ -111,7 +113,8 @@ public struct AuditRecord: Sendable, Hashable {
     /// The audit as an event of a counter-example.
     package var event: Counterexample.Event {
         Counterexample.Event(
-            actor: "audit", label: "total \(total)", startNanoseconds: invokedNanoseconds,
+            actor: user.map { "user \($0)" } ?? "audit", label: "audit → total \(total)",
+            startNanoseconds: invokedNanoseconds,
             endNanoseconds: returnedNanoseconds)
     }
 }

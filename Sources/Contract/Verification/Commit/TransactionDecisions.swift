@@ -102,6 +102,6 @@ struct TransactionDecisions {
         _ summary: String, _ transaction: UInt64, _ events: [Counterexample.Event] = []
     ) -> Verdict {
         let lines = (decided[transaction] ?? []).map { "  participant \($0.participant): \($0.step)" }
-        return .violated(Counterexample(summary: summary, events: events, notes: lines))
+        return .violated(Counterexample(summary: summary, events: events.map(\.asOffender), notes: lines))
     }
 }

@@ -30,19 +30,21 @@ public enum FencedResourceChecker {
         public var staleRefused = 0
         /// Stale writes that were accepted, which means lost data.
         public var staleAccepted = 0
+        /// The places of the write with the higher token and of the first accepted stale write; empty without one.
+        package var witnesses: [Int] = []
     }
 
     /// Judges `writes` in the order in which the resource decided them.
     public static func check(_ writes: [FencedWrite]) -> Findings {
         var findings = Findings(verdict: .unknown(reason: "no stale write was tried at the fenced resource"))
-        var highest: [UInt16: FencedWrite] = [:]
+        var highest: [UInt16: Int] = [:]
         var accepted: Counterexample?
-        for write in writes {
-            let before = highest[write.lock]
-            if let before, write.token < before.token {
+        for (place, write) in writes.enumerated() {
+            if let earlier = highest[write.lock], case let before = writes[earlier], write.token < before.token {
                 findings.staleTried += 1
                 if write.wasAccepted {
                     findings.staleAccepted += 1
+                    if accepted == nil { findings.witnesses = [earlier, place] }
                     accepted =
                         accepted
                         ?? Counterexample(
@@ -53,7 +55,7 @@ public enum FencedResourceChecker {
                     findings.staleRefused += 1
                 }
             } else if write.wasAccepted {
-                highest[write.lock] = write
+                highest[write.lock] = place
             }
         }
         if let accepted {

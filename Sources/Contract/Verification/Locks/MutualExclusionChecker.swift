@@ -102,7 +102,7 @@ public enum MutualExclusionChecker {
                         with: .violated(
                             Counterexample(
                                 summary: "mutual exclusion: two clients hold lock \(hold.lock) at once",
-                                events: [holder.event, hold.event])))
+                                events: [holder.event, hold.event.asOffender])))
                 }
             }
             let hasWaited = longest.contains { earlier in
@@ -132,7 +132,8 @@ public enum MutualExclusionChecker {
                 verdict = verdict.combined(
                     with: .violated(
                         Counterexample(
-                            summary: "fencing: a grant of lock \(hold.lock) without a token", events: [hold.event])))
+                            summary: "fencing: a grant of lock \(hold.lock) without a token",
+                            events: [hold.event.asOffender])))
                 continue
             }
             let limit = claims.contains(.losableHolds) ? hold.requestedNanoseconds : hold.grantedNanoseconds
@@ -144,7 +145,7 @@ public enum MutualExclusionChecker {
                     with: .violated(
                         Counterexample(
                             summary: "fencing: a later grant of lock \(hold.lock) has a token that is not higher",
-                            events: [before.event, hold.event])))
+                            events: [before.event, hold.event.asOffender])))
             }
             if hold.fencingToken > highest.last?.fencingToken ?? 0 { highest.append(hold) }
         }
@@ -170,11 +171,24 @@ public enum MutualExclusionChecker {
             - InversionCount.inversions(sharing.map { UInt64($0.arrival) })
         findings.overtakes = (findings.overtakes ?? 0) + overtakes
         if overtakes == 0 || !claims.contains(.fifo) { return .correct }
-        let pair = zip(holds, holds.dropFirst()).first { $0.arrival > $1.arrival && !($0.isShared && $1.isShared) }
         return .violated(
             Counterexample(
                 summary: "first come first served: \(overtakes) overtakes on lock \(holds[holds.startIndex].lock)",
-                events: pair.map { [$0.event, $1.event] } ?? []))
+                events: firstOvertake(holds)))
+    }
+
+    /// A hold that was granted too early, and a hold that it overtook. Shared holds may lie between the two.
+    private static func firstOvertake(_ holds: ArraySlice<LockHold>) -> [Counterexample.Event] {
+        var latest: LockHold?
+        var latestExclusive: LockHold?
+        for hold in holds {
+            if let rival = hold.isShared ? latestExclusive : latest, rival.arrival > hold.arrival {
+                return [rival.event.asOffender, hold.event]
+            }
+            if hold.arrival > latest?.arrival ?? 0 { latest = hold }
+            if !hold.isShared { latestExclusive = hold }
+        }
+        return []
     }
 }
 

@@ -34,7 +34,7 @@ struct FundsEvidence: Sendable {
         if let transfer = firstPaid {
             let summary =
                 "overdraft: account \(transfer.from) paid \(transfer.amount), and the bank has \(total) in all"
-            verdict = .violated(Counterexample(summary: summary, events: [transfer.event]))
+            verdict = .violated(Counterexample(summary: summary, events: [transfer.event.asOffender]))
         } else if let account = overdrawn.first {
             verdict = .violated(Counterexample(summary: "overdraft: account \(account) ends at \(final[account] ?? 0)"))
         } else if refused > 0, hasCommitted {

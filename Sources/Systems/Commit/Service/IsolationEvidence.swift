@@ -50,7 +50,7 @@ struct IsolationEvidence: Sendable {
         let counterexample = wrong.map { audit, transfer in
             Counterexample(
                 summary: "isolation: an audit during a transfer found \(audit.total) in all, not \(total)",
-                events: [audit.event, transfer.event])
+                events: [audit.event.asOffender, transfer.event])
         }
         return JudgedProperty(
             property: Self.property, verdict: counterexample.map { .violated($0) } ?? .correct,

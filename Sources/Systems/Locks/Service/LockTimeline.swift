@@ -110,7 +110,7 @@ struct LockTimeline {
                 if former.token >= hold.token, regression == nil {
                     regression = Counterexample(
                         summary: "fencing: a later grant of lock \(hold.lock) has a token that is not higher",
-                        events: [former.event, hold.event])
+                        events: [former.event, hold.event.asOffender])
                 }
             }
             if highest.any.map({ $0.token < hold.token }) ?? true { highest.any = hold }
