@@ -186,3 +186,10 @@ public struct KeyValueJudge: HistoryJudge {
             history: history, known: known, budget: Self.budget(budgetNanoseconds))
     }
 }
+
+extension KeyValueJudge: UserNamingJudge {
+    /// Counter-examples have the numbers of sessions. All sessions beyond the limit share the last number.
+    package func user(numbered number: Int) -> Int? {
+        number < UInt16.max ? sessions.first { $0.value == number }?.key.user : nil
+    }
+}

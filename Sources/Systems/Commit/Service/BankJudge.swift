@@ -79,7 +79,9 @@ public struct BankJudge: HistoryJudge {
                 return
             }
             let total = sums.reduce(0, &+) &- foreignMoney
-            audits.append(AuditRecord(total: total, invokedNanoseconds: sent, returnedNanoseconds: received))
+            var audit = AuditRecord(total: total, invokedNanoseconds: sent, returnedNanoseconds: received)
+            audit.user = UInt32(exactly: user)
+            audits.append(audit)
             halfDone.audit(total)
         case (.balances(let first, _), .answered(.values(let values))):
             others += 1
@@ -197,3 +199,5 @@ public struct BankJudge: HistoryJudge {
     /// Statistics on the partial transfers that audits have seen; empty if the isolation level hides them.
     public var figures: [(name: String, value: Double)] { promise.isolation.hidesHalfDone ? [] : halfDone.figures }
 }
+
+extension BankJudge: UserNamingJudge {}

@@ -73,3 +73,7 @@ public struct ScanJudge: HistoryJudge {
         }
     }
 }
+
+extension ScanJudge: UserNamingJudge {
+    package func user(numbered number: Int) -> Int? { judge.user(numbered: number) }
+}

@@ -56,3 +56,5 @@ struct Span: Sendable {
             isOffender: isOffender)
     }
 }
+
+extension FileJudge: UserNamingJudge {}

@@ -22,13 +22,21 @@ import Verification
 public struct LockJudge: HistoryJudge {
     private typealias Hold = LockHoldRecord
 
-    /// A decision of the resource, in 32 bytes.
+    /// A decision of the resource, in 48 bytes.
     private struct Write: Sendable {
         var decision: UInt64
         var token: UInt64
+        var sent: UInt64
+        var received: UInt64
         var lock: UInt32
         var user: UInt32
         var wasAccepted: Bool
+
+        var event: Counterexample.Event {
+            Counterexample.Event(
+                actor: "client \(user)", label: "write with token \(token) → accepted as decision \(decision)",
+                startNanoseconds: sent, endNanoseconds: received)
+        }
     }
 
     /// The holds that aren't released yet, by user.
@@ -38,7 +46,7 @@ public struct LockJudge: HistoryJudge {
     private var lateHolds: [Hold] = []
     private var writes = RunList<Write>()
     private var refusals = RunList<LockRefusalRecord>()
-    private var denials = DeniedReleases()
+    private(set) var denials = DeniedReleases()
     /// The shortest time in which a lock was granted or released, in nanoseconds.
     private var roundTrip = UInt64.max
     /// The findings about the holds and writes that were dropped.
@@ -95,7 +103,9 @@ public struct LockJudge: HistoryJudge {
             if hold.released >= hold.granted { holds.append(hold) } else { lateHolds.append(hold) }
         case (.fencedWrite(let lock, let owner, let token), .answered(.written(let wasAccepted, let decision))):
             writes.append(
-                Write(decision: decision, token: token, lock: lock, user: owner, wasAccepted: wasAccepted))
+                Write(
+                    decision: decision, token: token, sent: sent, received: received, lock: lock, user: owner,
+                    wasAccepted: wasAccepted))
         default: break
         }
     }
@@ -307,12 +317,18 @@ public struct LockJudge: HistoryJudge {
 
     /// Judges the guarded resource's decisions, in their order.
     private func resource(_ numbers: [UInt32: UInt16]) -> FencedResourceChecker.Findings {
-        FencedResourceChecker.check(
-            writes.sorted { $0.decision < $1.decision }.map {
+        let decided = writes.sorted { $0.decision < $1.decision }
+        var found = FencedResourceChecker.check(
+            decided.map {
                 FencedWrite(
                     lock: numbers[$0.lock] ?? 0, client: UInt16(truncatingIfNeeded: $0.user), token: $0.token,
                     wasAccepted: $0.wasAccepted)
             })
+        if let example = found.verdict.counterexample {
+            let events = [decided[found.witnesses[0]].event, decided[found.witnesses[1]].event.asOffender]
+            found.verdict = .violated(Counterexample(summary: example.summary, events: events))
+        }
+        return found
     }
 
     private func order(
@@ -336,5 +352,12 @@ extension Verdict {
     /// Adds what a checker found in a piece. The evidence is counted separately, over all pieces.
     fileprivate mutating func add(_ found: MutualExclusionChecker.Findings) {
         if !found.isVacuous { self = combined(with: found.verdict) }
+    }
+}
+
+extension LockJudge: UserNamingJudge {
+    /// A hold begins with its grant. The other events end with their answers.
+    package func answerTime(of event: Counterexample.Event) -> UInt64? {
+        event.label.hasPrefix("holds ") ? event.startNanoseconds : event.endNanoseconds
     }
 }

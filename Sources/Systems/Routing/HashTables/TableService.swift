@@ -67,3 +67,7 @@ public struct TableJudge: HistoryJudge {
         return [("right_answers_share", Double(report.reads - report.staleReads) / Double(reads))]
     }
 }
+
+extension TableJudge: UserNamingJudge {
+    package func user(numbered number: Int) -> Int? { judge.user(numbered: number) }
+}

@@ -142,3 +142,10 @@ public struct TransactionJudge: HistoryJudge {
         return summary
     }
 }
+
+extension TransactionJudge: UserNamingJudge {
+    /// An aborted attempt has the times of its whole transaction, whose last attempt may have gone to another node.
+    package func answerTime(of event: Counterexample.Event) -> UInt64? {
+        event.actor.contains("aborted") ? nil : event.endNanoseconds
+    }
+}

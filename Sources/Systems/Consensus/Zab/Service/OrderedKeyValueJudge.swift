@@ -105,3 +105,7 @@ public struct OrderedKeyValueJudge: HistoryJudge {
             ? nil : .unknown(reason: "\(leftOut) operations on keys that the load doesn't name, or of too many users")
     }
 }
+
+extension OrderedKeyValueJudge: UserNamingJudge {
+    package func user(numbered number: Int) -> Int? { judge.user(numbered: number) }
+}

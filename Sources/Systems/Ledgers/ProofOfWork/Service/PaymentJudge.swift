@@ -43,10 +43,11 @@ public struct PaymentJudge: HistoryJudge {
     private static func example(_ summary: String, _ coin: UInt64, _ sightings: [Sighting]) -> Counterexample {
         Counterexample(
             summary: summary,
-            events: sightings.map {
+            events: sightings.enumerated().map { place, sighting in
                 .init(
-                    actor: "user \($0.user)", label: "pay coin \(coin) → payee \($0.payee)", startNanoseconds: $0.sent,
-                    endNanoseconds: $0.received)
+                    actor: "user \(sighting.user)", label: "pay coin \(coin) → payee \(sighting.payee)",
+                    startNanoseconds: sighting.sent,
+                    endNanoseconds: sighting.received, isOffender: place == sightings.count - 1)
             })
     }
 
@@ -58,3 +59,5 @@ public struct PaymentJudge: HistoryJudge {
         return [JudgedProperty(property: "users-coins-spent-once", verdict: verdict, basis: basis)]
     }
 }
+
+extension PaymentJudge: UserNamingJudge {}

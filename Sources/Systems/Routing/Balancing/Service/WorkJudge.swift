@@ -43,7 +43,11 @@ public struct WorkJudge: HistoryJudge {
         wrong = Counterexample(
             summary:
                 "a request to server \(result.server) got the answer \(result.answer), and its own is \(job.answer)",
-            events: [.init(actor: "user \(user)", label: label, startNanoseconds: sent, endNanoseconds: received)])
+            events: [
+                .init(
+                    actor: "user \(user)", label: label, startNanoseconds: sent, endNanoseconds: received,
+                    isOffender: true)
+            ])
     }
 
     /// Whether each answer was that of its request.
@@ -106,3 +110,5 @@ struct HarmTimeline: Sendable {
         ]
     }
 }
+
+extension WorkJudge: UserNamingJudge {}
