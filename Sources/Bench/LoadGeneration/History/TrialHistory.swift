@@ -32,12 +32,17 @@ package class TrialHistory: @unchecked Sendable {  // guarded by `exclusively`
 
 final class ServiceHistory<Judge: HistoryJudge>: TrialHistory, @unchecked Sendable {
     var judge: Judge?
+    /// The nodes that have answered. Journals don't carry them.
+    var answers: AnswerLog
+    private let numbering: ClientNaming.Numbering
     /// A judge that has recorded nothing; nil unless it is needed for parts.
     private let blank: Judge?
     /// How many operations had been recorded when the history became too long to be held; nil if it didn't.
     private var givenUpAfter: Int?
 
-    init(_ judge: Judge?, judgesParts: Bool = false) {
+    init(_ judge: Judge?, clients: Int = 1, inFlight: Int = 1, judgesParts: Bool = false) {
+        answers = AnswerLog(users: clients * (inFlight + 1))
+        numbering = .interleaved(clients: clients, usersPerClient: inFlight)
         (self.judge, blank) = (judge, judgesParts ? judge : nil)
         super.init()
         recordPacked = { [unowned(unsafe) self] (bytes) throws(WireError) in
@@ -69,14 +74,17 @@ final class ServiceHistory<Judge: HistoryJudge>: TrialHistory, @unchecked Sendab
     override func violations(inPart pieces: [Bytes], budgetNanoseconds: UInt64) throws -> [JudgedProperty] {
         let part = ServiceHistory(blank)
         for piece in pieces { try piece.withUnsafeBytes { try part.recordPacked($0) } }
-        return part.judge?.violationsOfPart(budgetNanoseconds: budgetNanoseconds) ?? []
+        guard let judge = part.judge else { return [] }
+        let violations = judge.violationsOfPart(budgetNanoseconds: budgetNanoseconds)
+        return ClientNaming(of: judge, numbering).applied(to: violations)
     }
 
     override func finished() -> FinishedHistory {
         guard let judge else { return givenUpAfter.map { .tooLong(operations: $0) } ?? .none }
+        let naming = ClientNaming(of: judge, numbering, answers: answers)
         return .kept(
-            operations: judge.count, verdicts: { judge.verdicts(budgetNanoseconds: $0) },
-            consistency: { judge.consistency(knowing: $0, budgetNanoseconds: $1) },
+            operations: judge.count, verdicts: { naming.applied(to: judge.verdicts(budgetNanoseconds: $0)) },
+            consistency: { judge.consistency(knowing: $0, budgetNanoseconds: $1).map { naming.applied(to: $0) } },
             figures: { judge.figures })
     }
 }

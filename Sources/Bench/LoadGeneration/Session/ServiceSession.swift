@@ -36,6 +36,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         var completion: Completion<ProvidedService.Result>
         var sent: UInt64
         var received: UInt64
+        var node: Int32
     }
 
     /// If these were arguments, the optimiser would copy the initialiser for each driver.
@@ -48,6 +49,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     private let clients: Range<Int>
     /// The driver's own method. A call through the protocol wouldn't be specialised.
     private let invoke: Invoke
+    private let answerSource: AnswerSource
     /// Whether an operation is kept until it has ended, because it may have to wait or to be sent again.
     private let keepsOperations: Bool
     /// The users of a client lie together, because their answers come together. They are then loaded ahead.
@@ -87,13 +89,14 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     private init(_ erased: ErasedDriver, promise: ProvidedService.Promise, _ seat: LoadSeat) {
         let (plan, clients) = (seat.plan, seat.share.clients)
         (self.plan, self.clients, invoke) = (plan, clients, erased.invoke)
+        answerSource = (erased.driver as? any NodeNamingDriver)?.answerSource ?? AnswerSource()
         pending = ContiguousArray(repeating: Pending(), count: clients.count * plan.inFlight)
         keepsOperations = plan.retry != nil || plan.strikesClients
         judged =
             seat.history as? ServiceHistory
             ?? ServiceHistory(
                 plan.isJudged ? ProvidedService.Judge(options: plan.workload, promise: promise) : nil,
-                judgesParts: seat.recording == .packed)
+                clients: plan.clients, inFlight: plan.inFlight, judgesParts: seat.recording == .packed)
         let users = 0..<clients.count * plan.inFlight
         places = ContiguousArray(users.map { Int32($0 % clients.count * plan.inFlight + $0 / clients.count) })
         work = OwnedArray(
@@ -200,8 +203,9 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         }
         if session.phase == .prologue, !ending.hasFailed { session.load.mayHaveWritten = true }
         session.scripts.ended(id, ending, at: now) { place, sent in
+            let client = place % clients.count
             record(
-                client: place % clients.count, user: plan.clients * plan.inFlight,
+                client: client, user: plan.clients * plan.inFlight + clients.lowerBound + client,
                 ProvidedService.note(of: scripted[place]), completion, sent: sent, now, in: session)
             flushHistory()
         }
@@ -239,14 +243,20 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         // An operation is often started with the time of the answer before it, and sent a moment later. Checkers take
         // equal times as concurrent, and would let a user miss its own last write. A lock's hold must not grow by this.
         let sent = ProvidedService.holdsLocks ? started : min(started &+ 1, received)
+        var node = AnswerLog.unknown
+        // An operation that took no time was answered by its client, while that was handling another answer.
+        if case .answered = completion, started != received { node = answerSource.node }
         switch session.recording {
         case .off: break
         case .own:
+            judged.answers.record(node: node, answering: user, at: received)
             judged.judge?.record(
                 client: client, user: user, note: note, completion: completion, sent: sent, received: received)
         case .shared:
             unrecorded.append(
-                Ended(client: client, user: user, note: note, completion: completion, sent: sent, received: received))
+                Ended(
+                    client: client, user: user, note: note, completion: completion, sent: sent, received: received,
+                    node: node))
         case .packed:
             session.journal.append(client: client, user: user, sent: sent, received: received) {
                 ProvidedService.Judge.pack(note, completion, options: plan.workload, into: &$0)
@@ -258,6 +268,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         guard !unrecorded.isEmpty else { return }
         judged.lock.lock()
         for ended in unrecorded {
+            judged.answers.record(node: ended.node, answering: ended.user, at: ended.received)
             judged.judge?.record(
                 client: ended.client, user: ended.user, note: ended.note, completion: ended.completion,
                 sent: ended.sent, received: ended.received)

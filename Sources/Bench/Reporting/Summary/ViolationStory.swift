@@ -7,7 +7,9 @@ struct ViolationStory {
     private let property: String
     private let example: Counterexample
 
-    private static let mostEvents = 6
+    /// A part of a counter-example proves nothing, so only a long one is shortened, to its ends.
+    private static let mostEvents = 12
+    private static let eventsAtEnds = 3
     private static let mostFaults = 3
 
     /// Nil unless the trial has a violation.
@@ -29,11 +31,17 @@ struct ViolationStory {
     var blocks: [Block] {
         let steps: [Block] =
             if let cycle = example.cycle {
-                [.notes(cycle.prefix(Self.mostEvents).map { "\($0.transaction): \($0.reason)." })]
+                [.notes(cycle.map { "\($0.transaction): \($0.reason)." } + witnesses(outside: cycle))]
             } else {
                 example.events.isEmpty ? [] : [.table(table)]
             }
         return [.sentences([headline])] + steps
+    }
+
+    /// The transactions whose reads show the order of a cycle's writes, or their commits.
+    private func witnesses(outside cycle: [Counterexample.Link]) -> [String] {
+        example.events.filter { event in !cycle.contains { $0.transaction.hasPrefix(event.actor) } }
+            .map { "\($0.actorAndNode), outside the cycle: \($0.label)." }
     }
 
     var command: String { ReproduceCommand.text(of: record.plan) }
@@ -61,13 +69,8 @@ struct ViolationStory {
         }
     }
 
-    /// A store's history numbers its users, and faults such as `c0` number clients.
-    private func actor(of event: Counterexample.Event) -> String {
-        example.symptom == nil ? event.actor : event.actor.replacing("client ", with: "user ")
-    }
-
     private var table: Table {
-        let half = Self.mostEvents / 2
+        let half = example.events.count > Self.mostEvents ? Self.eventsAtEnds : Self.mostEvents
         let events = example.events.enumerated().filter {
             $0.offset < half || $0.offset >= example.events.count - half || $0.element.isOffender == true
         }.map(\.element)
@@ -86,7 +89,7 @@ struct ViolationStory {
             }
         }
         let operations = events.map { event in
-            let cells = [time(event.startNanoseconds), event.endNanoseconds.map(time) ?? "never", actor(of: event)]
+            let cells = [time(event.startNanoseconds), event.endNanoseconds.map(time) ?? "never", event.actorAndNode]
             let isWrong = event.isOffender == true
             return (
                 event.startNanoseconds,

@@ -1,7 +1,16 @@
+import LoopbackRuntime
 import ProtocolKit
 
 /// Work with a deadline: an operation, or something that a client does on its own. It ends once.
 class Pending {
+    /// Where the requests of the current attempt have gone.
+    enum Destination: Equatable {
+        case unsent
+        case node(Int)
+        /// To several nodes, or to a server that isn't among the trial's addresses.
+        case unknown
+    }
+
     /// How long a client waits after a failure that may pass.
     static let pause = UInt64.milliseconds(20)
 
@@ -10,6 +19,7 @@ class Pending {
     private(set) var isOver = false
     /// The connection on which an answer is awaited. It is given up at the deadline.
     var connection: Connection?
+    var destination = Destination.unsent
     /// Whether a request has been sent that may take effect.
     var mayHaveEffect = false
     /// The latest failure that didn't end the work.
@@ -40,6 +50,7 @@ class Pending {
         guard !isOver else { return }
         guard failure.isPassing else { return end(with: failure) }
         (setback, connection, mayHaveEffect) = (failure, nil, false)
+        destination = .unsent
         giveBack.take()?()
         hub.after(Self.pause) { [self] in
             if let restart { restart() } else { end(with: failure) }
@@ -77,7 +88,10 @@ final class Call<Value>: Pending {
     }
 
     func answer(_ value: Value) {
-        if finish() { complete(.success(value)) }
+        guard finish() else { return }
+        hub.answerSource.node = if case .node(let node) = destination { Int32(node) } else { AnswerLog.unknown }
+        complete(.success(value))
+        hub.answerSource.node = AnswerLog.unknown
     }
 
     override func didFail(_ failure: Failure) { complete(.failure(failure)) }

@@ -6,7 +6,7 @@ import Measurement
 import ProtocolKit
 
 /// The driver of all real systems. It gives each operation a deadline, and hands it to its client.
-final class ClientDriver<Operation: Sendable, Result: Sendable>: Driver, ProbingDriver {
+final class ClientDriver<Operation: Sendable, Result: Sendable>: Driver, ProbingDriver, NodeNamingDriver {
     /// A client, which answers or fails the call.
     typealias Client = (Operation, Call<Result>) -> Void
 
@@ -66,6 +66,8 @@ final class ClientDriver<Operation: Sendable, Result: Sendable>: Driver, Probing
     func stop() { hub.stop() }
 
     var unusedServers: [Int] { (0..<serverCount).filter { hub.usedServers.dropFirst($0).first != true } }
+
+    var answerSource: AnswerSource { hub.answerSource }
 
     var errors: ServerErrors { hub.errors }
 }

@@ -14,6 +14,7 @@ final class ClientHub: @unchecked Sendable {  // confined to the loop
 
     let loop: EventLoop
     let timeout: UInt64
+    let answerSource = AnswerSource()
     private(set) var errors = ServerErrors()
     /// For each server, whether a client has turned to it.
     private(set) var usedServers: [Bool] = []

@@ -42,7 +42,11 @@ class Connection {
     }
 
     /// Notes that work awaits an answer here.
-    final func carry(_ work: Pending) { (work.connection, work.mayHaveEffect) = (self, true) }
+    final func carry(_ work: Pending) {
+        (work.connection, work.mayHaveEffect) = (self, true)
+        let isOnlyServer = work.destination == .unsent || work.destination == .node(server)
+        work.destination = isOnlyServer && errorSuffix.isEmpty ? .node(server) : .unknown
+    }
 
     /// Counts a server's error, and fails the work with it.
     final func refuse(_ work: Pending, _ failure: Failure) {

@@ -109,6 +109,7 @@ final class HTTPCarrier: Carrier {
                 return follow(response, from: connection)
             }
             carrier.latestNode = connection.server
+            work.destination = .node(connection.server)
             carrier.choice.noteReply(toRead: request.isRead)
             then(reply)
         }

@@ -162,6 +162,9 @@ final class MessageCarrier: Connection, Carrier {
         case .failure(let failure): reject(request.work, failure)
         case .success(let reply):
             request.work.giveBack = nil
+            // A node may forward a request, so that another node answers.
+            let sender = Actor(message.source)?.member ?? -1
+            request.work.destination = sender >= 0 ? .node(sender) : .unknown
             choice.noteReply(toRead: request.isRead)
             request.then(reply)
         }

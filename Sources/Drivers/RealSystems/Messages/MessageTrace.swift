@@ -92,7 +92,7 @@ struct MessageTrace {
             ($0, event(chunks[$0.chunk].entries[$0.entry], in: chunks[$0.chunk]))
         }
         guard let request = Self.request(of: operation, among: all.map(\.1), values) else { return all }
-        let name = "c" + operation.actor.filter(\.isNumber)
+        let name = operation.actor.firstMatch(of: /\bc\d+/).map { String($0.output) } ?? request.sender
         return all.compactMap { place, event in
             var own = event
             if own.actor == request.sender {

@@ -29,14 +29,17 @@ final class HostedRedlock {
         step(.invoke(OperationID(lastCall), operation))
     }
 
-    private func step(_ input: ClientInput<RedlockClient>) {
+    private func step(_ input: ClientInput<RedlockClient>, from source: Pending.Destination = .unknown) {
         var effects = ClientEffects<RedlockClient>()
         let now = MonotonicClock.now()
         client.step(input, at: Now(monotonic: now, wall: MonotonicClock.wall()), effects: &effects)
         for effect in effects.list {
             switch effect {
             case .request(let request, let id, let server): send(request, id, to: server)
-            case .complete(let id, .answered(let result)): calls.removeValue(forKey: id)?.answer(result)
+            case .complete(let id, .answered(let result)):
+                let call = calls.removeValue(forKey: id)
+                call?.destination = source
+                call?.answer(result)
             case .complete(let id, .failed(let error)): calls.removeValue(forKey: id)?.fail(.notDone(error, error.name))
             case .complete(let id, .indeterminate(let error)):
                 calls.removeValue(forKey: id)?.fail(.unknown(error, error.name))
@@ -65,7 +68,7 @@ final class HostedRedlock {
         }
         servers[Int(server.rawValue)].send(key, work, { request.encode(into: &$0) }) { [self] answer in
             work.finish()
-            step(.response(RedisLockResponse(answer) ?? Self.misfit, to: id, from: server))
+            step(.response(RedisLockResponse(answer) ?? Self.misfit, to: id, from: server), from: work.destination)
         }
     }
 }

@@ -93,6 +93,7 @@ final class RedisClient {
                 else {
                     return fail(work, line, on: connection)
                 }
+                work.destination = .unsent
                 send(on: target, redirections: redirections + 1, isAsking: isAsk, work, command, then)
             }
             connection.send(work, then: take, command)

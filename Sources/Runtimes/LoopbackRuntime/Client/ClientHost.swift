@@ -40,6 +40,7 @@ public final class ClientHost<Client: ProtocolClient>: @unchecked Sendable {  //
     /// Creates the client of an index anew.
     private var remake: ((Int) -> Client)?
 
+    @usableFromInline package let answerSource = AnswerSource()
     private let links: ClientLinks
     private let limits = RESPLimits()
     private let ok = Client.Node.Response(.ok)
@@ -147,6 +148,8 @@ public final class ClientHost<Client: ProtocolClient>: @unchecked Sendable {  //
 
     private func receive(_ place: Int, _ connection: ServerConnection, _ server: NodeID) throws(RESPError) {
         let now = MonotonicClock.now()
+        answerSource.node = Int32(truncatingIfNeeded: server.rawValue)
+        defer { answerSource.node = AnswerLog.unknown }
         while true {
             while let ok, let request = connection.nextOK() {
                 stepInline(place, .response(ok, to: request, from: server), now)

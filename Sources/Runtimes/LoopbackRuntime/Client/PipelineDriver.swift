@@ -25,6 +25,7 @@ public final class PipelineDriver<Format: RequestFormat>: Driver {
     /// Called when an operation ends.
     public var onComplete: (Int, OperationID, Completion<Format.Result>, UInt64) -> Void = { _, _, _, _ in }
 
+    @usableFromInline package let answerSource = AnswerSource()
     private let format: Format
     private let links: ClientLinks
     private let settings: DriverSettings
@@ -39,6 +40,7 @@ public final class PipelineDriver<Format: RequestFormat>: Driver {
     public init(_ format: Format, _ settings: DriverSettings) {
         self.format = format
         self.settings = settings
+        answerSource.node = Int32(truncatingIfNeeded: settings.preferred.rawValue)
         waiting = Array(repeating: Fifo(), count: settings.clients)
         // A login is a command of the Redis protocol.
         let addresses = settings.addresses.map { address in

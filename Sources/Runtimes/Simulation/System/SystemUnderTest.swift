@@ -160,12 +160,15 @@ extension SystemUnderTest: AnySystemUnderTest {
     @usableFromInline
     func verdicts(budgetNanoseconds: UInt64) -> [JudgedProperty] {
         var verdicts = judge.verdicts(budgetNanoseconds: budgetNanoseconds)
+        if verdicts.contains(where: { $0.verdict.isViolated }) { verdicts = naming.applied(to: verdicts) }
         guard let doubt = doubt(aboutMalformedAnswers: malformedAnswers) else { return verdicts }
         for place in verdicts.indices where verdicts[place].verdict.isCorrect {
             verdicts[place].verdict = .unknown(reason: doubt)
         }
         return verdicts
     }
+
+    private var naming: ClientNaming { ClientNaming(of: judge, .consecutive(usersPerClient: options.usersPerClient)) }
 
     private var goals: [InvariantCheck<Node>] {
         guard let invariants = servers.invariants else { return [] }
@@ -180,7 +183,7 @@ extension SystemUnderTest: AnySystemUnderTest {
 
     @usableFromInline
     func consistency(knowing verdicts: [JudgedProperty], budgetNanoseconds: UInt64) -> ConsistencyEvidence? {
-        judge.consistency(knowing: verdicts, budgetNanoseconds: budgetNanoseconds)
+        judge.consistency(knowing: verdicts, budgetNanoseconds: budgetNanoseconds).map { naming.applied(to: $0) }
     }
 
     @usableFromInline var figures: [(name: String, value: Double)] { judge.figures }

@@ -21,6 +21,8 @@ struct OwnSystemVerdictTests {
     func rareLie(_ system: OwnSystem) async throws {
         let run = try await system.run("\(Self.load) 6000")
         #expect(run.result.status == 4, "\(run.result.testDescription)")
+        let events = try #require(run.records.first?.verdict.counterexample?.events)
+        #expect(events.allSatisfy { $0.actor.wholeMatch(of: /c[\d.]+/) != nil && $0.node != nil }, "\(events)")
         guard system.client == .maelstrom else { return }
         let messages = try #require(run.records.first?.messages)
         #expect(messages.contains { $0.kind == .request && $0.text.hasPrefix("read key ") })
