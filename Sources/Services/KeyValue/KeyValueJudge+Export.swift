@@ -30,6 +30,7 @@ extension KeyValueJudge: ExportingJudge {
         let (key, isAnswered) = (operation.key, isCompletion && operation.outcome == .ok)
         switch operation.kind {
         case .get: return ":f :get, :value [\(key) \(isAnswered ? value(operation.result) : "nil")]"
+        case .delete where isAnswered && operation.result > 1: return ":f :delete, :value [\(key) :impossible-count]"
         case .delete: return ":f :delete, :value [\(key) \(isAnswered ? "\(operation.result)" : "nil")]"
         case .compareAndSet:
             return ":f :cas, :value [\(key) [\(value(operation.result)) \(value(operation.argument))]]"

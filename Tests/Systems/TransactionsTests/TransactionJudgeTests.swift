@@ -64,6 +64,18 @@ struct TransactionJudgeTests {
 
     static let mixes = ["list-append=9,long=1,write-skew=5", "ycsb", "bank=9,bank-audit=1"]
 
+    @Test("a history isn't exported if the file would hide its violation")
+    func hiddenViolation() throws {
+        var run = try SerialRun("list-append")
+        run.run(20)
+        _ = try run.judge.jepsenHistory()
+        let key = try #require(run.values.keys.min())
+        for element in 1...1_000 as ClosedRange<Int64> { run.values[key] = run.values[key]?.appending(element) }
+        run.finish()
+        #expect(run.verdict.isViolated)
+        #expect(throws: JepsenHistory.TooLarge.self) { try run.judge.jepsenHistory() }
+    }
+
     @Test("a history is judged in pieces, and a loss between two pieces is still a violation", arguments: mixes)
     func pieces(mix: String) throws {
         var run = try SerialRun(mix)

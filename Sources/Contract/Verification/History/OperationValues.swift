@@ -50,11 +50,12 @@ struct OperationValues {
         return vocabulary.identity(of: value)
     }
 
-    /// The result of a delete: 1, 0 or unreported.
+    /// The result of a delete: 1, 0 or unreported. It is 2 where a run has recorded a count that no delete can give.
     private func removed(_ answer: DataValue) -> UInt64 {
         switch answer {
         case .boolean(let removed) where isAnswered: removed ? 1 : 0
         case .integer(let count) where isAnswered && (count == 0 || count == 1): UInt64(count)
+        case .symbol where isAnswered && answer.term == "impossible-count": 2
         default: KeyValueOperation.unreported
         }
     }

@@ -5,7 +5,7 @@ import Verification
 /// The answer alone breaks no promise: a server that has restarted may forget a lock, and keep it closed until the
 /// lease is over. But a grant before then shows that the holder had lost the lock at a time that it couldn't know.
 struct DeniedReleases: Sendable {
-    private struct Denial: Sendable {
+    struct Denial: Sendable {
         /// Its `released` is the end of its lease.
         var hold: LockHoldRecord
         var sent: UInt64
@@ -18,7 +18,7 @@ struct DeniedReleases: Sendable {
         var isShared: Bool
     }
 
-    private var denials: [Denial] = []
+    private(set) var denials: [Denial] = []
 
     var count: Int { denials.count }
 
@@ -60,6 +60,8 @@ struct DeniedReleases: Sendable {
 
     private static func example(_ denial: Denial, _ next: LockHoldRecord) -> Counterexample {
         let (holder, holds) = ("client \(denial.hold.user)", "holds lock \(next.lock)")
+        let left = denial.hold.released - next.granted
+        let lease = denial.hold.released == .max ? "had no end" : "had \(left) ns left at the second grant"
         return Counterexample(
             summary: "mutual exclusion: lock \(next.lock) was lost within its lease; the server denied its release "
                 + "and granted it again",
@@ -71,6 +73,6 @@ struct DeniedReleases: Sendable {
                 .init(
                     actor: "client \(next.user)", label: holds, startNanoseconds: next.granted,
                     endNanoseconds: next.released),
-            ])
+            ], notes: ["  the first hold's lease \(lease)"])
     }
 }
