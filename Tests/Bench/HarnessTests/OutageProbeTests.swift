@@ -58,7 +58,7 @@ struct OutageProbeTests {
         catalogue.add(Forgetful.self)
         let scenario = try Scenario(flags: [
             (.systems, ["forgetful"]), (.faults, ["1ms kill 0"]), (.duration, ["2s"]), (.warmUp, ["0"]),
-            (.mix, ["put=1"]), (.timeout, ["100ms"]),
+            (.mix, ["put=1"]), (.timeout, ["100ms"]), (.judge, ["off"]),
         ])
         let trial = try Plan([scenario], catalogue: catalogue).trials[0]
         let record = try await inTrialEnvironment { [catalogue] in try #require(try catalogue.perform(trial, in: $0)) }

@@ -59,6 +59,7 @@ final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind a lock, 
         case .interrupt:
             interruption.request()
             for session in sessions { session.interrupt() }
+        case .stake(let fault): for session in sessions(first: true) { session.stake(before: fault) }
         case .strike(let text): for session in sessions { session.strike(try Fault(parsing: text)) }
         case .beginPeriod(let text): for session in sessions { session.beginPeriod(since: text) }
         case .pauseHolder: for session in sessions(first: true) { session.pauseHolder() }

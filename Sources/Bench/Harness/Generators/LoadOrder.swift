@@ -10,6 +10,8 @@ enum LoadOrder: Sendable, Codable {
     case take(LoadTurn, start: UInt64?, bound: HistoryBound?)
     case pause(at: UInt64)
     case interrupt
+    /// Puts the promise at stake in the fault with this position in the plan.
+    case stake(before: Int)
     /// A fault, as text.
     case strike(String)
     /// A user's command has been started; the text is its fault's.

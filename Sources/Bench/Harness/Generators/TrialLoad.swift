@@ -157,6 +157,12 @@ final class TrialLoad: @unchecked Sendable {  // other threads only send orders
         return nil
     }
 
+    /// Waits until the promise is at stake in a fault, unless the servers take too long for that.
+    func stake(before fault: Int) {
+        ask(.stake(before: fault), parts: 1)
+        while status().isStaking, !waitForWindowEnd(until: MonotonicClock.now() + .microseconds(500)) {}
+    }
+
     private func lookAtHistory() {
         let status = status()
         let now = MonotonicClock.now()

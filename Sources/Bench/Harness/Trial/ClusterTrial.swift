@@ -219,7 +219,7 @@ extension ClusterTrial {
 
     private func injectFaults(from start: UInt64) {
         let target = DeployedTarget(
-            deployment: deployment, waitForEnd: load.waitForWindowEnd, pauseHolder: load.pauseHolder,
+            deployment: deployment, waitForEnd: load.waitForWindowEnd, pauseHolder: load.pauseHolder, stake: load.stake,
             drill: Drill(in: folder, on: deployment, environment.interruption)
         ) { [self] text, fault in
             environment.live?.strike(text)
@@ -264,6 +264,7 @@ extension ClusterTrial {
         let status = load.status()
         seen.measured.serverErrors = status.serverErrors.isEmpty ? nil : status.serverErrors
         seen.load?.finalReads = status.lacksFinalState ? .unanswered : status.hasFinalReads ? .answered : .absent
+        seen.load?.heldAcross = status.heldAcross
         seen.load?.malformedAnswers = status.malformedAnswers
         return status
     }

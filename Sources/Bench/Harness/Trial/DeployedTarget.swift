@@ -10,6 +10,7 @@ struct DeployedTarget: FaultTarget {
     let waitForEnd: (_ until: UInt64) -> Bool
     /// Waits until a client that holds a lock has been paused; nil if the window ends first.
     let pauseHolder: () -> LoadStatus.Holder?
+    let stake: (_ fault: Int) -> Void
     let drill: Drill
     /// Applies a fault to the clients. A command has only its text.
     let strike: (_ text: String, Fault?) -> Void
@@ -37,6 +38,7 @@ struct DeployedTarget: FaultTarget {
     var isOver: Bool { waitForEnd(now) }
     var timesRestarts: Bool { true }
 
+    func prepare(forFault number: Int) { stake(number) }
     func state(of node: Int) -> NodeState? { nil }
 
     func leader(among nodes: [Int]) -> NodeID? { deployment.leader(among: nodes) }

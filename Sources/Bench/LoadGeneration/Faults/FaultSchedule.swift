@@ -68,6 +68,7 @@ package struct FaultSchedule {
         var found = found
         while let next = left.first, nextDue <= target.now, found != nil || !target.isOver {
             if next.command != nil {
+                target.prepare(forFault: records.count)
                 run(left.removeFirst(), target)
                 continue
             }
@@ -87,6 +88,7 @@ package struct FaultSchedule {
             }
             electionDeadline = nil
             left.removeFirst()
+            if next.threatensState { target.prepare(forFault: records.count) }
             let record = inject(text, leader: leader, target)
             records.append(record)
             if record.failure == nil { lengths.note(next, at: heldSince ?? record.afterNanoseconds) }

@@ -19,6 +19,8 @@ package protocol FaultTarget {
     func hasDiedAtPoint(_ node: Int) -> Bool?
     /// The last applied index of each node that answers before a deadline; nil if nodes can't be asked for it.
     func progress(of nodes: [Int], until deadline: UInt64) -> [(node: Int, applied: UInt64?)]?
+    /// Is called just before a fault that may make servers lose state, with its position in the plan.
+    func prepare(forFault number: Int)
     /// Applies a fault to nodes and clients.
     func apply(_ fault: Fault) throws
     /// Says why a node has refused an operator's order since it was applied. Orders count from 0.
@@ -30,6 +32,8 @@ package protocol FaultTarget {
 }
 
 extension FaultTarget {
+    package func prepare(forFault number: Int) {}
+
     package func start(_ command: TimedFault) throws {
         throw RuntimeError.unsupportedFault(fault: command.text, reason: "only running servers take a command")
     }

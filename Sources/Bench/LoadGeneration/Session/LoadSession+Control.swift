@@ -52,11 +52,17 @@ extension LoadSession {
             insistsOnReads = insists
             epilogueDeadline = now + (isInterrupted ? Interruption.graceNanoseconds : limit)
             enter(.epilogue, now)
-            // These are few, and may show a lost write even if the verdict doesn't depend on them.
-            read(plan.isJudged ? service.prepare(.finalReads) : 0, retrying: true) { [unowned self] in
-                if scripts.lacksAnswers { lacksFinalReads = true }
-                runEpilogue()
-            }
+            guard let stakes else { return readUsersWrites() }
+            stakes.settle(at: now) { [unowned self] in readUsersWrites() }
+        }
+    }
+
+    /// These reads are few, and may show a lost write even if the verdict doesn't depend on them.
+    private func readUsersWrites() {
+        guard phase == .epilogue else { return }
+        read(plan.isJudged ? service.prepare(.finalReads) : 0, retrying: true) { [unowned self] in
+            if scripts.lacksAnswers { lacksFinalReads = true }
+            runEpilogue()
         }
     }
 

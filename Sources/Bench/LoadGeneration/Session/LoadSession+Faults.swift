@@ -21,13 +21,22 @@ extension LoadSession {
             default: break
             }
             load.recorder.availability?.strike(fault, at: MonotonicClock.now())
+            stakes?.noteStrike()
             beginProbes()
         }
     }
 
     /// Begins a new period of the ledger, for a fault that leaves the clients alone.
     package func beginPeriod(since fault: String) {
-        loop.perform { [self] in load.recorder.availability?.beginPeriod(since: fault, at: MonotonicClock.now()) }
+        loop.perform { [self] in
+            load.recorder.availability?.beginPeriod(since: fault, at: MonotonicClock.now())
+            stakes?.noteStrike()
+        }
+    }
+
+    /// Puts the promise at stake in a fault that is about to strike, by its position in the plan.
+    package func stake(before fault: Int) {
+        loop.perform { [self] in stakes?.place(before: fault, at: MonotonicClock.now()) }
     }
 
     private func side(ofClient client: Int) -> Int { load.recorder.availability?.side(ofClient: client) ?? 0 }

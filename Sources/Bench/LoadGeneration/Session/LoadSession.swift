@@ -23,6 +23,8 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
     package private(set) var lateness = (longest: UInt64(0), inWindows: UInt64(0))
     /// By side; empty until the first fault, or until the window begins on running servers.
     var probes: [Int: OutageProbes] = [:]
+    /// Nil unless this generator puts the promise at stake in faults.
+    var stakes: (any Stakes)?
     var isInterrupted = false
     /// The rest of the window that was closed so that the judge can settle, in nanoseconds.
     var nanosecondsLeft: UInt64 = 0

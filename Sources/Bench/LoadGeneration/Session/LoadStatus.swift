@@ -1,3 +1,4 @@
+import Measurement
 import Records
 
 /// The state of some generators.
@@ -37,6 +38,10 @@ package struct LoadStatus: Sendable, Codable {
     package var malformedAnswers = 0
     /// Whether the users know all keys that they may have written.
     package var knowsWrites = true
+    /// Whether the next fault should wait for its stake.
+    package var isStaking = false
+    /// See ``Stakes/heldAcross``.
+    package var heldAcross: Set<Int>?
 
     package mutating func add(_ other: LoadStatus) {
         (failure, obstacle) = (failure ?? other.failure, obstacle ?? other.obstacle)
@@ -50,6 +55,8 @@ package struct LoadStatus: Sendable, Codable {
         hasFinalReads = hasFinalReads || other.hasFinalReads
         malformedAnswers += other.malformedAnswers
         knowsWrites = knowsWrites && other.knowsWrites
+        isStaking = isStaking || other.isStaking
+        heldAcross = heldAcross ?? other.heldAcross
         ended += other.ended
         issued += other.issued
         mayHaveWritten = mayHaveWritten || other.mayHaveWritten
@@ -103,6 +110,7 @@ extension LoadSession {
             unusedServers: driver.unusedServers, pausedHolder: pausedHolder,
             lacksFinalState: phase == .ended && (lacksFinalReads || scripts.lacksAnswers),
             hasFinalReads: hasFinalReads, malformedAnswers: malformedAnswers + driver.errors.unreadAnswers,
-            knowsWrites: service.knowsWrites)
+            knowsWrites: service.knowsWrites, isStaking: stakes?.isPlacing(at: MonotonicClock.now()) == true,
+            heldAcross: stakes?.heldAcross)
     }
 }

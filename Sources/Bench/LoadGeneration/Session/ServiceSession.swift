@@ -61,6 +61,10 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     private var unrecorded: ContiguousArray<Ended> = []
     private var droppedSource: ProvidedService.Source?
     private var scripted: [Operation] = []
+    private let promise: any ServicePromise
+    /// Nil unless this generator puts the promise at stake in faults.
+    private var side: SideRequests<ProvidedService>?
+    private var stakedWrites: StakedWrites<Operation>?
     private var removals: [Removals<Operation>] = []
 
     /// Only this is compiled for each driver. The rest is compiled for each service. Call only on the loop's queue.
@@ -91,6 +95,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         (self.plan, self.clients, invoke) = (plan, clients, erased.invoke)
         answerSource = (erased.driver as? any NodeNamingDriver)?.answerSource ?? AnswerSource()
         pending = ContiguousArray(repeating: Pending(), count: clients.count * plan.inFlight)
+        self.promise = promise
         keepsOperations = plan.retry != nil || plan.strikesClients
         judged =
             seat.history as? ServiceHistory
@@ -113,7 +118,14 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     private func makeSession(_ erased: ErasedDriver, _ seat: LoadSeat, loop: EventLoop) -> LoadSession {
         if seat.recording == .shared { loop.onPassEnd { self.flushHistory() } }
         let calls = ServiceCalls(send: { self.send($0, at: $1, in: $2) }, drawKind: { self.drawKind() })
-        return LoadSession(seat, driver: erased.driver, service: self, calls: calls, loop: loop)
+        let session = LoadSession(seat, driver: erased.driver, service: self, calls: calls, loop: loop)
+        guard seat.share.generator == 0, plan.isJudged, plan.faults.contains(where: \.threatensState) else {
+            return session
+        }
+        side = SideRequests(of: session) { [invoke] in invoke($0, $1, $2, $3) }
+        session.stakes = side?.makeStakes(promise: promise)
+        stakedWrites = session.stakes as? StakedWrites<Operation>
+        return session
     }
 
     var history: TrialHistory { judged }
@@ -183,10 +195,18 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         ended(OperationID(UInt64(user)), .indeterminate(.disconnected), at: now, in: session)
     }
 
-    /// Handles the completion of a scripted operation or a deletion.
+    /// Handles the completion of a scripted operation, a stake's or a deletion.
     private func otherEnded(
         _ id: OperationID, _ completion: Completion<ProvidedService.Result>, at now: UInt64, in session: LoadSession
     ) {
+        if let request = side?.underWay[id.rawValue] {
+            if case .answered(let result) = completion, !ProvidedService.fits(result, request.note) {
+                return ended(id, .indeterminate(.malformedAnswer), at: now, in: session)
+            }
+            side?.underWay[id.rawValue] = nil
+            recordBesideLoad(client: request.client, request.note, completion, sent: request.sent, now, in: session)
+            return request.then(completion, now)
+        }
         let isRemoval = id.rawValue >= Cleanup.firstID
         let asked =
             isRemoval
@@ -203,12 +223,19 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         }
         if session.phase == .prologue, !ending.hasFailed { session.load.mayHaveWritten = true }
         session.scripts.ended(id, ending, at: now) { place, sent in
-            let client = place % clients.count
-            record(
-                client: client, user: plan.clients * plan.inFlight + clients.lowerBound + client,
-                ProvidedService.note(of: scripted[place]), completion, sent: sent, now, in: session)
-            flushHistory()
+            let note = ProvidedService.note(of: scripted[place])
+            recordBesideLoad(client: place % clients.count, note, completion, sent: sent, now, in: session)
         }
+    }
+
+    @inline(never)
+    private func recordBesideLoad(
+        client: Int, _ note: ProvidedService.Note, _ completion: Completion<ProvidedService.Result>, sent: UInt64,
+        _ now: UInt64, in session: LoadSession
+    ) {
+        let user = plan.clients * plan.inFlight + clients.lowerBound + client
+        record(client: client, user: user, note, completion, sent: sent, now, in: session)
+        flushHistory()
     }
 
     private func drawKind() -> Int {
@@ -218,12 +245,13 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     }
 
     func prepare(_ part: ScriptRunner.Part) -> Int {
+        let staked = stakedWrites?.placed ?? []
         scripted =
             switch part {
-            case .prologue: ProvidedService.Source.prologue(options: plan.workload)
+            case .prologue: staked.map { $0.write } + ProvidedService.Source.prologue(options: plan.workload)
             case .pins: ProvidedService.Source.pins(options: plan.workload)
             case .finalReads: ProvidedService.Source.finalReads(of: places.lazy.map { self.work[Int($0)].source })
-            case .epilogue: ProvidedService.Source.epilogue(options: plan.workload)
+            case .epilogue: staked.map { $0.read } + ProvidedService.Source.epilogue(options: plan.workload)
             }
         return scripted.count
     }
@@ -278,6 +306,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     }
 
     func giveUpOperations(at now: UInt64, in session: LoadSession) {
+        for id in side?.close() ?? [] { ended(id, .indeterminate(.timedOut), at: now, in: session) }
         for (user, place) in places.map({ Int($0) }).enumerated() {
             guard let note = work[place].note.take() else { continue }
             let own = session.load.users[user]
@@ -298,9 +327,15 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
             guard let list = ProvidedService.Source.removals(options: load) else { continue }
             if !removals.contains(where: { $0.shellCommand == list.shellCommand }) { removals.append(list) }
         }
-        let shellCommands = removals.map(\.shellCommand)
+        var shellCommands = removals.map(\.shellCommand)
         if ofOwnWrites, let own = ProvidedService.Source.removals(after: work.indices.map { work[$0].source }) {
             removals = [own]
+        }
+        if let staked = stakedWrites?.placed {
+            let operations = staked.map { $0.removal }
+            let command = "(\(staked.map { $0.shellCommand }.joined(separator: "; ")))"
+            removals.append(Removals(count: staked.count, shellCommand: command) { operations[$0] })
+            shellCommands.append(command)
         }
         return (removals.reduce(0) { $0 + $1.count }, shellCommands)
     }
@@ -322,6 +357,6 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
 extension PlannedTrial {
     /// Whether one of its faults pauses or kills a client.
     fileprivate var strikesClients: Bool {
-        faults.contains { if case .client? = try? $0.fault(leader: NodeID(0)) { true } else { false } }
+        faults.contains { if case .client? = $0.form { true } else { false } }
     }
 }

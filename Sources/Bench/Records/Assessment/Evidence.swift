@@ -19,7 +19,7 @@ struct Evidence {
         guard let servers = block.servers else { return "the servers weren't examined" }
         let gaps = [
             doubt(aboutMalformedAnswers: load.malformedAnswers), unreadWrites(load), servers.blindSpots.first, lostNode,
-            missedFault, unansweredKind(load), lostService(load),
+            missedFault, unansweredKind(load), lostService(load), unstakedFault(load),
         ]
         return gaps.compactMap(\.self).first
     }
@@ -46,6 +46,26 @@ struct Evidence {
         guard load.isForeign, !load.isShortOfNodes, !record.isInterrupted else { return nil }
         guard record.happenedFaults.last?.isEnding == true else { return nil }
         return ServiceAfterFaults(block, record)?.unservedKind
+    }
+
+    /// A server that forgets its locks shows that only if one is held when the fault strikes.
+    private func unstakedFault(_ load: LoadObservation) -> String? {
+        // Without service no lock can be asked for, and the trial is invalid.
+        guard let held = load.heldAcross, !record.isInterrupted, !TrialValidity.hasErrors(record) else { return nil }
+        let faults = zip(record.plan.faults, record.faults).enumerated()
+        for (number, (planned, fault)) in faults where planned.threatensState && !held.contains(number) {
+            guard !held.isEmpty, wasDown(before: fault.afterNanoseconds) else {
+                return "no lock was held across '\(fault.fault)' and asked for afterwards"
+            }
+        }
+        return nil
+    }
+
+    /// Whether some clients had been without service for a while at a time.
+    private func wasDown(before time: UInt64) -> Bool {
+        record.availability.flatMap { $0.outages ?? [] }.contains {
+            $0.fromNanoseconds + OutageRecord.noteworthyNanoseconds < time && time <= $0.toNanoseconds
+        }
     }
 
     private func unansweredKind(_ load: LoadObservation) -> String? {

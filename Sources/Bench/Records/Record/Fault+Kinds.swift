@@ -31,6 +31,16 @@ extension Fault {
     }
 }
 
+extension TimedFault {
+    /// Whether the fault may make servers lose a write or a lock.
+    package var threatensState: Bool {
+        switch form {
+        case .kill, .killAt, .wipe, .pause, .partition, .oneWay, .syncError, .diskFull: true
+        default: command != nil
+        }
+    }
+}
+
 extension TrialRecord {
     /// The faults that took effect, without the commands of a drill.
     package var happenedFaults: [Fault] { faults.filter { $0.happenedAfterNanoseconds != nil }.compactMap(\.form) }

@@ -61,8 +61,15 @@ public struct LockJudge: HistoryJudge {
     /// The longest time from a request to its grant, in nanoseconds.
     private var longestWait = UInt64(0)
     private let promise: LockPromise
+    private let firstStakedLock: UInt32
 
-    public init(options: WorkloadOptions, promise: LockPromise) { self.promise = promise }
+    public init(options: WorkloadOptions, promise: LockPromise) {
+        self.promise = promise
+        firstStakedLock = LockSource.firstStakedLock(of: options)
+    }
+
+    /// A lock that is staked on a fault is judged, but adds to no figure.
+    private func isOfLoad(_ lock: UInt32) -> Bool { lock &- firstStakedLock > UInt16.max }
 
     /// Records one finished operation.
     public mutating func record(
@@ -135,7 +142,7 @@ public struct LockJudge: HistoryJudge {
         let waited = min(grant.waitedMicroseconds, elapsed / 1_000) * 1_000
         let isEndless = promise.exclusion == .always || !promise.hasLeases
         let leaseEnd = isEndless ? .max : sent + waited + Self.sureNanoseconds(lease)
-        longestWait = max(longestWait, elapsed)
+        if isOfLoad(lock) { longestWait = max(longestWait, elapsed) }
         roundTrip = min(roundTrip, elapsed)
         open[owner] = Hold(
             requested: sent, granted: received, released: leaseEnd, token: grant.token, arrival: grant.arrival,
@@ -193,7 +200,7 @@ public struct LockJudge: HistoryJudge {
         let new = holds.dropFirst(settledHere.holds).sorted { ($0.lock, $0.granted) < ($1.lock, $1.granted) }
         for (former, next) in zip(new, new.dropFirst())
         where former.lock == next.lock && former.wasKept && next.requested < former.released
-            && next.granted >= former.released
+            && next.granted >= former.released && isOfLoad(next.lock)
         {
             all.add(next.granted - former.released)
         }
@@ -208,7 +215,7 @@ public struct LockJudge: HistoryJudge {
         }
         var (lock, end, exclusiveEnd) = (UInt32(0), UInt64(0), UInt64(0))
         // An uncertain clock may leave nothing of a hold.
-        for hold in new where hold.granted <= hold.ended {
+        for hold in new where hold.granted <= hold.ended && isOfLoad(hold.lock) {
             if hold.lock != lock { (lock, end, exclusiveEnd) = (hold.lock, 0, 0) }
             if hold.granted < (hold.isShared ? exclusiveEnd : end) { count += 1 }
             end = max(end, hold.ended)

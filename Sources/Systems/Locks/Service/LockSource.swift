@@ -11,12 +11,12 @@ public struct LockSource: OperationSource {
     private enum Taking { case waiting, sharing, trying }
 
     private let owner: UInt32
-    private let firstLock: UInt32
+    private var firstLock: UInt32
     private let holdNanoseconds: UInt64
     private let leaseMilliseconds: UInt32
-    private let takings: [(taking: Taking, weight: Double)]
-    private let writeShare: Double
-    private let renewalShare: Double
+    private var takings: [(taking: Taking, weight: Double)]
+    private var writeShare: Double
+    private var renewalShare: Double
     private var keys: KeySampler
     private var random: SeededGenerator
 
@@ -109,4 +109,26 @@ public struct LockSource: OperationSource {
 
     /// Empty, because the grants are enough to check the history.
     public static func epilogue(options: WorkloadOptions) -> [LockOperation] { [] }
+}
+
+extension LockSource: LockStakingSource {
+    /// The first of the 65,536 locks that are staked on faults.
+    static func firstStakedLock(of options: WorkloadOptions) -> UInt32 {
+        (options.keyPrefix.map(firstLock(named:)) ?? 0) &+ UInt32(clamping: max(options.keyCount, 1_000_000))
+    }
+
+    package init(stakedLock number: UInt16, user: Int, options: WorkloadOptions) {
+        var single = options
+        single.keys = .uniform
+        single.keyCount = 1
+        self.init(user: user, users: user + 1, options: single)
+        firstLock = Self.firstStakedLock(of: options) &+ UInt32(number)
+        takings = [(.waiting, 1)]
+        writeShare = 0
+        renewalShare = 0
+    }
+
+    package static func outlastsConnections(_ promise: any ServicePromise) -> Bool {
+        (promise as? LockPromise)?.exclusion != .whileConnected
+    }
 }

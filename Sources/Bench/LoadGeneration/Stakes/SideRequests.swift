@@ -1,0 +1,92 @@
+import LoopbackRuntime
+import Measurement
+import ProtocolKit
+import Records
+
+/// The operations of ``Stakes``. They go into the history, and into no figure.
+final class SideRequests<ProvidedService: Service> {
+    typealias Operation = ProvidedService.Operation
+    typealias Answer = Completion<ProvidedService.Result>
+
+    struct Request {
+        let client: Int
+        let note: ProvidedService.Note
+        let sent: UInt64
+        let then: (Answer, _ now: UInt64) -> Void
+    }
+
+    private unowned let session: LoadSession
+    private let invoke: (_ client: Int, OperationID, Operation, _ now: UInt64) -> Void
+    /// Above those of users, and below those of scripts.
+    private var nextID: UInt64 = 1 << 39
+    private var isClosed = false
+    private var nextLock: UInt16 = 0
+    var underWay: [UInt64: Request] = [:]
+
+    init(of session: LoadSession, invoke: @escaping (Int, OperationID, Operation, UInt64) -> Void) {
+        self.session = session
+        self.invoke = invoke
+    }
+
+    /// Sends nothing more, and returns the operations that are under way.
+    func close() -> [OperationID] {
+        isClosed = true
+        return underWay.keys.sorted().map { OperationID($0) }
+    }
+
+    /// The stakes that the service has; nil if it has none.
+    @inline(never) @_semantics("optimize.sil.specialize.generic.never")
+    func makeStakes(promise: any ServicePromise) -> (any Stakes)? {
+        let plan = session.plan
+        if let source = ProvidedService.Source.self as? any WriteStakingSource.Type {
+            return StakedWrites<Operation>(of: source, plan) { [self] operation, place, done in
+                send(operation, by: place % session.share.clients.count) { _, _ in done() }
+            }
+        }
+        guard let source = ProvidedService.Source.self as? any LockStakingSource.Type,
+            source.outlastsConnections(promise)
+        else { return nil }
+        let requests = StakedLock.Requests(
+            newLock: { [self] in
+                nextLock &+= 1
+                return nextLock
+            },
+            acquire: { [self] in acquire($0, from: source, user: $1, client: $2, then: $3) },
+            setAlarm: { [self] in session.loop.alarms.set(at: $0, $1) })
+        return StakedLocks(plan, requests)
+    }
+
+    private func acquire(
+        _ lock: UInt16, from type: any LockStakingSource.Type, user: Int, client turn: Int,
+        then: @escaping (StakedLock.Release?, UInt64) -> Void
+    ) {
+        let plan = session.plan
+        let all = 0..<session.share.clients.count
+        let spared = all.filter { client in !plan.faults.contains { $0.form == .client(client, .kill) } }
+        let client = spared.isEmpty ? turn % all.count : spared[turn % spared.count]
+        // The users of the load and of scripts have the lower numbers.
+        let owner = (plan.inFlight + 1 + user) * plan.clients + client
+        guard var source = type.init(stakedLock: lock, user: owner, options: plan.workload) as? ProvidedService.Source
+        else {
+            preconditionFailure("the type is that of the service's source")
+        }
+        let (operation, note) = source.nextNoted()
+        send(operation, by: client) { [self] answer, now in
+            guard let release = source.followUp(note, answer)?.operation else { return then(nil, now) }
+            then({ done in self.send(release, by: client) { done($1) } }, now)
+        }
+    }
+
+    private func send(_ operation: Operation, by client: Int, then: @escaping (Answer, UInt64) -> Void) {
+        guard !isClosed else { return }
+        let now = MonotonicClock.now()
+        guard session.isRunning(client: client) else {
+            return session.loop.alarms.set(at: now + .milliseconds(20)) { _ in
+                self.send(operation, by: client, then: then)
+            }
+        }
+        nextID += 1
+        underWay[nextID] = Request(client: client, note: ProvidedService.note(of: operation), sent: now, then: then)
+        invoke(client, OperationID(nextID), operation, now)
+    }
+}

@@ -1,0 +1,148 @@
+import ProtocolKit
+
+/// A lock that one user takes before a fault, and that a rival asks for afterwards. The judge sees both.
+///
+/// A lock that is lost stays lost, so the rival asks late: after the load, or before the lease ends. It first takes a
+/// free lock. That shows that the servers grant locks again, so that its wait for the held one means something.
+final class StakedLock {
+    /// Releases a lock, and calls back when that request has ended.
+    typealias Release = (_ then: @escaping (_ now: UInt64) -> Void) -> Void
+
+    struct Requests {
+        /// Returns the number of a lock that hasn't been used.
+        var newLock: () -> UInt16
+        /// Asks for a lock as one of a client's further users. The release is nil if the lock wasn't granted.
+        var acquire:
+            (_ lock: UInt16, _ user: Int, _ client: Int, _ then: @escaping (Release?, _ now: UInt64) -> Void) -> Void
+        var setAlarm: (_ due: UInt64, @escaping (_ now: UInt64) -> Void) -> Void
+    }
+
+    private enum State { case wanted, held, challenged, released }
+
+    private static let retryNanoseconds = UInt64.milliseconds(20)
+    private static let leastWaitNanoseconds = UInt64.milliseconds(100)
+
+    /// Chooses its two users. No other lock may have them until this one is idle.
+    let slot: Int
+    let began: UInt64
+    private let lease: UInt64
+    private let timeout: UInt64
+    private let requests: Requests
+
+    private var state = State.wanted
+    private var lock: UInt16 = 0
+    private var release: Release?
+    /// Counts up with each attempt, since a fault may have cut a client off.
+    private var client = 0
+    private var acquisitions = 0
+    private var releases = 0
+    /// Whether the rival may be about to get the released lock. A hold is judged only with its release.
+    private var isHandingOver = false
+    private var faults: [Int] = []
+    private var tested: [Int] = []
+
+    init(slot: Int, lease: UInt64, timeout: UInt64, _ requests: Requests, at now: UInt64) {
+        self.slot = slot
+        self.lease = lease
+        self.timeout = timeout
+        self.requests = requests
+        began = now
+    }
+
+    var isWanted: Bool { state == .wanted }
+    /// Whether the judge has all that it will get.
+    var isOver: Bool { state == .released && releases == 0 && !(isHandingOver && acquisitions > 0) }
+    var isIdle: Bool { isOver && acquisitions == 0 }
+    /// The faults that struck during the hold, and before the rival asked.
+    var testedFaults: [Int] { isOver ? tested : [] }
+
+    func note(fault: Int) { if state == .held { faults.append(fault) } }
+
+    /// Lets the holder try until it has a lock.
+    func take(at sent: UInt64, until deadline: UInt64) {
+        guard state == .wanted, sent < deadline else { return state = .released }
+        lock = requests.newLock()
+        acquire(lock, as: 2 * slot) { [self] granted, now in
+            client += 1
+            guard let granted else {
+                return requests.setAlarm(now + Self.retryNanoseconds) { self.take(at: $0, until: deadline) }
+            }
+            guard state == .wanted else { return send(granted) }
+            state = .held
+            release = granted
+            requests.setAlarm(max(now, sent + lease / 5 * 3)) { self.challenge(at: $0) }
+            // Servers that grant nothing until the lease ends have kept the promise too.
+            requests.setAlarm(max(now, sent + lease)) { _ in self.end(isTested: true) }
+        }
+    }
+
+    /// Lets the rival ask now, and gives up at a time.
+    func settle(at now: UInt64, until end: UInt64) {
+        if state == .wanted { state = .released }
+        challenge(at: now)
+        requests.setAlarm(end) { _ in self.end(isTested: false) }
+    }
+
+    private func challenge(at now: UInt64) {
+        guard state == .held else { return }
+        state = .challenged
+        takeFreeLock(at: now)
+    }
+
+    private func takeFreeLock(at sent: UInt64) {
+        guard state == .challenged else { return }
+        acquire(requests.newLock(), as: 2 * slot + 1) { [self] granted, now in
+            guard let granted else { return tryAgain(after: now) }
+            send(granted) { self.askForHeldLock(at: $0, grantNanoseconds: now - min(now, sent)) }
+        }
+    }
+
+    private func askForHeldLock(at sent: UInt64, grantNanoseconds: UInt64) {
+        guard state == .challenged else { return }
+        var isWaiting = true
+        acquire(lock, as: 2 * slot + 1) { [self] granted, now in
+            isWaiting = false
+            guard let granted else { return tryAgain(after: now) }
+            // Holds that only touch don't overlap, so the rival's lasts a moment.
+            send { ended in
+                self.requests.setAlarm(now + .milliseconds(1)) { _ in
+                    self.end(isTested: true)
+                    granted(ended)
+                }
+            }
+        }
+        let wait = min(Self.leastWaitNanoseconds + 4 * grantNanoseconds, timeout / 2)
+        requests.setAlarm(sent + wait) { _ in if isWaiting { self.end(isTested: true) } }
+    }
+
+    private func tryAgain(after now: UInt64) {
+        client += 1
+        requests.setAlarm(now + Self.retryNanoseconds) { self.takeFreeLock(at: $0) }
+    }
+
+    private func end(isTested: Bool) {
+        guard let release = release.take() else { return }
+        if isTested, state == .challenged { tested = faults }
+        state = .released
+        isHandingOver = isTested
+        send(release) { [self] now in
+            requests.setAlarm(now + 5 * Self.leastWaitNanoseconds) { _ in self.isHandingOver = false }
+        }
+    }
+
+    private func acquire(_ lock: UInt16, as user: Int, then: @escaping (Release?, UInt64) -> Void) {
+        acquisitions += 1
+        requests.acquire(lock, user, client) { [self] granted, now in
+            acquisitions -= 1
+            then(granted, now)
+        }
+    }
+
+    private func send(_ release: Release, then: @escaping (UInt64) -> Void = { _ in }) {
+        releases += 1
+        release { [self] now in
+            releases -= 1
+            then(now)
+        }
+    }
+}

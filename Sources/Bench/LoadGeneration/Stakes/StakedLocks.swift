@@ -1,0 +1,56 @@
+import ProtocolKit
+import Records
+
+/// Keeps a ``StakedLock`` held across each fault.
+final class StakedLocks: Stakes {
+    /// A new lock is taken at most four times in a lease, and its last requests may outlast that lease.
+    private static let mostAtOnce = 8
+    /// How long the first fault, and each later one, waits for a grant. Servers may be down after the first.
+    private static let wait = (first: UInt64.seconds(2), later: UInt64.milliseconds(250))
+    /// How long after the load the servers may take to grant a lock.
+    private static let settlingNanoseconds = UInt64.seconds(3)
+    private static let lookNanoseconds = UInt64.milliseconds(5)
+
+    private let plan: PlannedTrial
+    private let requests: StakedLock.Requests
+    private var all: [StakedLock] = []
+    private var comingFault: Int?
+    private var deadline: UInt64 = 0
+
+    init(_ plan: PlannedTrial, _ requests: StakedLock.Requests) {
+        self.plan = plan
+        self.requests = requests
+    }
+
+    func place(before fault: Int, at now: UInt64) {
+        comingFault = fault
+        let lease = plan.workload.leaseNanoseconds
+        if let latest = all.last, !latest.isOver, now < latest.began + lease / 4 { return }
+        let taken = all.filter { !$0.isIdle }.map(\.slot)
+        guard let slot = (0..<Self.mostAtOnce).first(where: { !taken.contains($0) }) else { return }
+        deadline = now + plan.pace.timeout(all.isEmpty ? Self.wait.first : Self.wait.later)
+        let lock = StakedLock(slot: slot, lease: lease, timeout: plan.timeoutNanoseconds, requests, at: now)
+        all.append(lock)
+        lock.take(at: now, until: deadline)
+    }
+
+    func isPlacing(at now: UInt64) -> Bool { now < deadline && all.last?.isWanted == true }
+
+    func noteStrike() {
+        guard let fault = comingFault.take() else { return }
+        for lock in all { lock.note(fault: fault) }
+    }
+
+    func settle(at now: UInt64, then done: @escaping () -> Void) {
+        let end = now + plan.pace.timeout(Self.settlingNanoseconds)
+        for lock in all { lock.settle(at: now, until: end) }
+        wait(at: now, until: end + plan.drainNanoseconds, then: done)
+    }
+
+    private func wait(at now: UInt64, until end: UInt64, then done: @escaping () -> Void) {
+        guard now < end, !all.allSatisfy(\.isOver) else { return done() }
+        requests.setAlarm(now + Self.lookNanoseconds) { [self] in wait(at: $0, until: end, then: done) }
+    }
+
+    var heldAcross: Set<Int>? { Set(all.flatMap(\.testedFaults)) }
+}

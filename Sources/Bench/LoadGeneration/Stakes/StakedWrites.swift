@@ -1,0 +1,45 @@
+import ProtocolKit
+import Records
+
+/// Writes a key before the load, and another just before each fault. The final reads show whether they were kept.
+final class StakedWrites<Operation>: Stakes {
+    typealias Stake = (write: Operation, read: Operation, removal: Operation, shellCommand: String)
+    /// Sends an operation with the client that a script's operation at this place has.
+    typealias Send = (Operation, _ place: Int, _ then: @escaping () -> Void) -> Void
+
+    private static var most: Int { 64 }
+
+    /// The writes so far. The prologue makes the first.
+    private(set) var placed: [Stake]
+    private let stake: (_ number: Int) -> Stake?
+    private let send: Send
+    private let waitNanoseconds: UInt64
+    /// The time until which the next fault waits for the latest write; 0 once that has ended.
+    private var deadline: UInt64 = 0
+    private var latest: UInt64 = 0
+
+    /// Nil if the load has no such writes.
+    init?(of source: any WriteStakingSource.Type, _ plan: PlannedTrial, send: @escaping Send) {
+        stake = { source.stakedWrite($0, options: plan.workload) as? Stake }
+        guard let first = stake(0) else { return nil }
+        placed = [first]
+        self.send = send
+        waitNanoseconds = .milliseconds(20) + 4 * plan.paceOfSurroundings.nanoseconds
+    }
+
+    func place(before fault: Int, at now: UInt64) {
+        // Faults that strike together share a write.
+        guard now > latest + 5 * waitNanoseconds, placed.count < Self.most, let next = stake(placed.count) else {
+            return
+        }
+        placed.append(next)
+        latest = now
+        deadline = now + waitNanoseconds
+        send(next.write, placed.count - 1) { [self] in if latest == now { deadline = 0 } }
+    }
+
+    func isPlacing(at now: UInt64) -> Bool { now < deadline }
+    func noteStrike() {}
+    func settle(at now: UInt64, then done: @escaping () -> Void) { done() }
+    var heldAcross: Set<Int>? { nil }
+}

@@ -1,0 +1,17 @@
+/// Puts a service's promise at stake before each fault, beside the load. It is confined to the load's loop.
+protocol Stakes: AnyObject {
+    /// Prepares for a fault, by its position in the plan.
+    func place(before fault: Int, at now: UInt64)
+
+    /// Whether that fault should wait.
+    func isPlacing(at now: UInt64) -> Bool
+
+    /// Notes that the fault has struck.
+    func noteStrike()
+
+    /// Tests what is still at stake, once the load has ended.
+    func settle(at now: UInt64, then done: @escaping () -> Void)
+
+    /// The faults across which a lock was held, and then asked for by another user; nil for a service without locks.
+    var heldAcross: Set<Int>? { get }
+}

@@ -1,0 +1,19 @@
+// A fault can break a promise only if something is at stake. A load's own holds are too short for that, and it soon
+// overwrites its own values. So a trial with faults also uses locks and keys that the load leaves alone.
+
+/// The source of a store's load that can name writes beside that load.
+package protocol WriteStakingSource: OperationSource {
+    /// A write to a key of its own, the read of that key, and its deletion; nil if the load has no such writes.
+    static func stakedWrite(_ number: Int, options: WorkloadOptions) -> (
+        write: Operation, read: Operation, removal: Operation, shellCommand: String
+    )?
+}
+
+/// The source of a lock service's load that can take locks beside that load.
+package protocol LockStakingSource: OperationSource {
+    /// A user that takes only one lock, which the load never does. The follow-up of a grant is its release.
+    init(stakedLock number: UInt16, user: Int, options: WorkloadOptions)
+
+    /// Whether a lock must stay held although its holder has lost the connection.
+    static func outlastsConnections(_ promise: any ServicePromise) -> Bool
+}

@@ -1,0 +1,85 @@
+import ProtocolKit
+import Records
+import Testing
+
+@testable import LoadGeneration
+
+@Suite("A lock that is staked on a fault")
+struct StakedLockTests {
+    /// A lock server in virtual time. Each request takes a millisecond, and a waiter asks again as often.
+    private final class Server {
+        var now: UInt64 = 0
+        var isUp = true
+        var locked: Set<UInt16> = []
+        var overlaps = 0
+        var holds: [UInt16] = []
+        private var alarms: [(due: UInt64, work: (UInt64) -> Void)] = []
+        private var locks: UInt16 = 0
+
+        var requests: StakedLock.Requests {
+            StakedLock.Requests(
+                newLock: {
+                    self.locks += 1
+                    return self.locks
+                }, acquire: { lock, _, _, then in self.acquire(lock, then) }, setAlarm: { self.alarms.append(($0, $1)) }
+            )
+        }
+
+        private func soon(_ work: @escaping (UInt64) -> Void) { alarms.append((now + .milliseconds(1), work)) }
+
+        private func acquire(_ lock: UInt16, _ then: @escaping (StakedLock.Release?, UInt64) -> Void) {
+            soon { [self] now in
+                guard isUp else { return then(nil, now) }
+                guard locked.insert(lock).inserted else { return acquire(lock, then) }
+                if holds.contains(lock) { overlaps += 1 }
+                holds.append(lock)
+                then({ self.release(lock, $0) }, now)
+            }
+        }
+
+        private func release(_ lock: UInt16, _ done: @escaping (UInt64) -> Void) {
+            if let place = holds.firstIndex(of: lock) { holds.remove(at: place) }
+            locked.remove(lock)
+            soon(done)
+        }
+
+        func run(until end: UInt64) {
+            while let next = alarms.indices.min(by: { alarms[$0].due < alarms[$1].due }), alarms[next].due <= end {
+                now = alarms[next].due
+                alarms.remove(at: next).work(now)
+            }
+            now = end
+        }
+    }
+
+    private func run(seconds: UInt64, fault: (Server) -> Void) throws -> (server: Server, heldAcross: Set<Int>?) {
+        let server = Server()
+        let stakes = StakedLocks(try RecordExamples.plan(), server.requests)
+        stakes.place(before: 3, at: 0)
+        #expect(stakes.isPlacing(at: 0))
+        server.run(until: .milliseconds(2))
+        #expect(!stakes.isPlacing(at: server.now))
+        stakes.noteStrike()
+        fault(server)
+        server.run(until: .seconds(seconds))
+        var isSettled = false
+        stakes.settle(at: server.now) { isSettled = true }
+        server.run(until: .seconds(seconds + 4))
+        #expect(isSettled && server.holds.isEmpty)
+        return (server, stakes.heldAcross)
+    }
+
+    @Test(
+        "a forgotten lock gets two holders, whether the load or the lease ends first", arguments: [2, 30],
+        [false, true])
+    func forgotten(seconds: UInt64, forgets: Bool) throws {
+        let (server, heldAcross) = try run(seconds: seconds) { if forgets { $0.locked = [] } }
+        #expect(server.overlaps == (forgets ? 1 : 0) && heldAcross == [3])
+    }
+
+    @Test("a server that stays down has been tested only once the lease is over")
+    func down() throws {
+        #expect(try run(seconds: 2) { $0.isUp = false }.heldAcross == [])
+        #expect(try run(seconds: 11) { $0.isUp = false }.heldAcross == [3])
+    }
+}
