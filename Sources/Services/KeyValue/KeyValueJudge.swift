@@ -171,6 +171,9 @@ public struct KeyValueJudge: HistoryJudge {
         if promise == .eventual, verdict.isCorrect, !hasFoundValue {
             verdict = .unknown(reason: "no read found a value")
         }
+        if promise == .eventual, verdict.isCorrect, Self.showsNoWrite(history) {
+            verdict = .unknown(reason: "no read found a value that the load had written")
+        }
         let basis = "\(count) operations" + (pieces.count > 0 ? " in \(pieces.count + 1) pieces" : "")
         return [JudgedProperty(property: promise.rawValue, verdict: verdict, basis: basis)]
     }

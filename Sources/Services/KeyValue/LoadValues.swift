@@ -19,6 +19,9 @@ package struct LoadValues: Sendable {
     /// A value like the load's that the load never writes.
     package func sample(_ number: Int) -> Bytes { value(Self.loader << Self.serialBits + 1_000_000 + UInt64(number)) }
 
+    /// Whether a value was written beside the load, and not by one of its users.
+    static func isPreloaded(_ identity: UInt64) -> Bool { identity >> serialBits == loader }
+
     /// A positive number for each value of the load, and 0 for any other.
     package func number(ofValue value: Bytes) -> UInt64 {
         number(ofIdentity: KeyValueNaming.identity(ofWritten: value))

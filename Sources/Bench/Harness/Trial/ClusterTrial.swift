@@ -265,6 +265,7 @@ extension ClusterTrial {
         seen.measured.serverErrors = status.serverErrors.isEmpty ? nil : status.serverErrors
         seen.load?.finalReads = status.lacksFinalState ? .unanswered : status.hasFinalReads ? .answered : .absent
         seen.load?.heldAcross = status.heldAcross
+        seen.load?.divergence = status.divergence
         seen.load?.malformedAnswers = status.malformedAnswers
         return status
     }

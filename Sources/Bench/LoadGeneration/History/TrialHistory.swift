@@ -26,6 +26,8 @@ package class TrialHistory: @unchecked Sendable {  // guarded by `exclusively`
     package func finished() -> FinishedHistory { .none }
     /// The judge, if it can write its history out.
     package var exporter: (any ExportingJudge)? { nil }
+    var convergingJudge: (any ConvergingJudge)? { nil }
+
     /// The violations that a new judge finds in this process's journals alone. It needs no guard.
     package func violations(inPart pieces: [Bytes], budgetNanoseconds: UInt64) throws -> [JudgedProperty] { [] }
 }
@@ -59,6 +61,8 @@ final class ServiceHistory<Judge: HistoryJudge>: TrialHistory, @unchecked Sendab
     override var heldRecords: Int? { judge?.heldCount }
 
     override var exporter: (any ExportingJudge)? { judge as? any ExportingJudge }
+
+    override var convergingJudge: (any ConvergingJudge)? { judge as? any ConvergingJudge }
 
     override func giveUp() {
         givenUpAfter = judge?.count ?? givenUpAfter

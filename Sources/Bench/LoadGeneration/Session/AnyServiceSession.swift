@@ -7,6 +7,8 @@ protocol AnyServiceSession: AnyObject {
     var kinds: (all: [String], followUps: [String]) { get }
     /// Prepares the operations of a script and returns their number.
     func prepare(_ part: ScriptRunner.Part) -> Int
+    /// The client of a script's first operation. The following clients send the others.
+    var firstScriptClient: Int { get set }
     func sendScripted(_ place: Int, _ id: OperationID, at now: UInt64)
     /// Ends a user's attempt in flight, if there is one, as that of a client that was killed.
     func abandonAttempt(of user: Int, at now: UInt64, in session: LoadSession)

@@ -76,12 +76,12 @@ extension LoadSession {
         }
         read(plan.isJudged && share.generator == 0 ? service.prepare(.epilogue) : 0, retrying: insistsOnReads) {
             [unowned self] in
-            end(MonotonicClock.now())
+            awaitConvergence()
         }
     }
 
     /// - Parameter retrying: whether a second pass tries the failed reads again.
-    private func read(_ count: Int, retrying: Bool, then done: @escaping () -> Void) {
+    func read(_ count: Int, retrying: Bool, then done: @escaping () -> Void) {
         if count > 0 { hasFinalReads = true }
         scripts.run(count: count, mustSucceed: false) { [unowned self] _ in
             if retrying, phase == .epilogue { scripts.insist { _ in done() } } else { done() }

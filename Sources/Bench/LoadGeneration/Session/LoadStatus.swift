@@ -42,6 +42,7 @@ package struct LoadStatus: Sendable, Codable {
     package var isStaking = false
     /// See ``Stakes/heldAcross``.
     package var heldAcross: Set<Int>?
+    package var divergence: String?
 
     package mutating func add(_ other: LoadStatus) {
         (failure, obstacle) = (failure ?? other.failure, obstacle ?? other.obstacle)
@@ -57,6 +58,7 @@ package struct LoadStatus: Sendable, Codable {
         knowsWrites = knowsWrites && other.knowsWrites
         isStaking = isStaking || other.isStaking
         heldAcross = heldAcross ?? other.heldAcross
+        divergence = divergence ?? other.divergence
         ended += other.ended
         issued += other.issued
         mayHaveWritten = mayHaveWritten || other.mayHaveWritten
@@ -111,6 +113,6 @@ extension LoadSession {
             lacksFinalState: phase == .ended && (lacksFinalReads || scripts.lacksAnswers),
             hasFinalReads: hasFinalReads, malformedAnswers: malformedAnswers + driver.errors.unreadAnswers,
             knowsWrites: service.knowsWrites, isStaking: stakes?.isPlacing(at: MonotonicClock.now()) == true,
-            heldAcross: stakes?.heldAcross)
+            heldAcross: stakes?.heldAcross, divergence: divergence)
     }
 }

@@ -61,6 +61,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     private var unrecorded: ContiguousArray<Ended> = []
     private var droppedSource: ProvidedService.Source?
     private var scripted: [Operation] = []
+    var firstScriptClient = 0
     private let promise: any ServicePromise
     /// Nil unless this generator puts the promise at stake in faults.
     private var side: SideRequests<ProvidedService>?
@@ -224,7 +225,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         if session.phase == .prologue, !ending.hasFailed { session.load.mayHaveWritten = true }
         session.scripts.ended(id, ending, at: now) { place, sent in
             let note = ProvidedService.note(of: scripted[place])
-            recordBesideLoad(client: place % clients.count, note, completion, sent: sent, now, in: session)
+            recordBesideLoad(client: client(ofScripted: place), note, completion, sent: sent, now, in: session)
         }
     }
 
@@ -257,8 +258,10 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     }
 
     func sendScripted(_ place: Int, _ id: OperationID, at now: UInt64) {
-        invoke(place % clients.count, id, scripted[place], now)
+        invoke(client(ofScripted: place), id, scripted[place], now)
     }
+
+    private func client(ofScripted place: Int) -> Int { (firstScriptClient + place) % clients.count }
 
     // MARK: The history
 

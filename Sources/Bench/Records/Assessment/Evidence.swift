@@ -19,7 +19,7 @@ struct Evidence {
         guard let servers = block.servers else { return "the servers weren't examined" }
         let gaps = [
             doubt(aboutMalformedAnswers: load.malformedAnswers), unreadWrites(load), servers.blindSpots.first, lostNode,
-            missedFault, unansweredKind(load), lostService(load), unstakedFault(load),
+            missedFault, unansweredKind(load), lostService(load), unstakedFault(load), load.divergence,
         ]
         return gaps.compactMap(\.self).first
     }

@@ -68,6 +68,8 @@ package struct LoadObservation: Sendable {
     /// The positions of the faults across which a lock was held and then asked for; nil if no lock must outlast them.
     package var heldAcross: Set<Int>?
     package var finalReads = FinalReads.unanswered
+    /// How the final reads of an eventually consistent store differed from each other, or from its writes.
+    package var divergence: String?
     /// The answers that didn't fit their requests.
     package var malformedAnswers = 0
     /// Why the load ended before its window did, other than by a request to stop.

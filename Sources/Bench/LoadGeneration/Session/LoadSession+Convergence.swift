@@ -1,0 +1,56 @@
+import Measurement
+import ProtocolKit
+import Records
+
+// Eventual consistency allows any old value during the load, so only the state after it shows a dropped write.
+extension LoadSession {
+    /// How long replicas may take to converge, and the pause between two looks at them.
+    private static let convergence = (limit: UInt64.seconds(10), pause: UInt64.milliseconds(250))
+
+    /// Reads the final state from every node until the nodes agree on written values, and then ends the load.
+    ///
+    /// Only other people's systems have a prefix for their keys. The simulator compares the replicas of ours.
+    func awaitConvergence() {
+        let now = MonotonicClock.now()
+        guard share.generator == 0, plan.workload.keyPrefix != nil, recording != .packed, !scripts.lacksAnswers,
+            !isInterrupted,
+            withConvergingJudge({ $0.awaitsConvergence }) == true
+        else { return end(now) }
+        divergence = "the nodes' final states weren't compared"
+        readReplica(0, since: now, until: now + plan.pace.timeout(Self.convergence.limit))
+    }
+
+    /// Neighbouring clients read from neighbouring nodes, so each pass moves every key on to the next client.
+    private func readReplica(_ pass: Int, since start: UInt64, until deadline: UInt64) {
+        guard phase == .epilogue else { return }
+        guard pass < min(plan.nodes, share.clients.count) else { return compareReplicas(since: start, until: deadline) }
+        service.firstScriptClient = pass
+        read(service.prepare(.epilogue), retrying: true) { [unowned self] in
+            guard !scripts.lacksAnswers else { return end(MonotonicClock.now()) }
+            readReplica(pass + 1, since: start, until: deadline)
+        }
+    }
+
+    private func compareReplicas(since start: UInt64, until deadline: UInt64) {
+        let found = withConvergingJudge {
+            $0.divergence(ofReadsSince: start, faults: faultSpan, isReplicated: plan.nodes > 1)
+        }
+        let limit = Quantity.describe(nanoseconds: plan.pace.timeout(Self.convergence.limit))
+        divergence = found.map { "\(limit) after the load, \($0)" }
+        let now = MonotonicClock.now()
+        guard divergence != nil, start < deadline else { return end(now) }
+        loop.alarms.set(at: now + Self.convergence.pause) { [unowned self] in readReplica(0, since: $0, until: deadline)
+        }
+    }
+
+    /// A fault that no other ends lasts until the window does.
+    private var faultSpan: ClosedRange<UInt64>? {
+        guard let strikes = load.recorder.availability?.strikes, let first = strikes.first, let last = strikes.last
+        else { return nil }
+        return first...(plan.faults.last?.form?.isEnding == true ? last : .max)
+    }
+
+    private func withConvergingJudge<Value>(_ body: (any ConvergingJudge) -> Value?) -> Value? {
+        history.lock.withLock { history.convergingJudge.flatMap(body) }
+    }
+}

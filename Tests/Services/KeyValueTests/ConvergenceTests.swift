@@ -1,0 +1,73 @@
+import ProtocolKit
+import Testing
+import Verification
+import Workload
+
+@testable import KeyValue
+
+@Suite("The convergence of an eventually consistent store")
+struct ConvergenceTests {
+    private static let end = UInt64.seconds(20)
+    private static let first: UInt64 = 1 << 36 | 1
+    private static let second: UInt64 = 2 << 36 | 1
+
+    /// Client 0 writes at 1 s, and some client at a later time. Then each node is read.
+    private func judge(
+        secondAt milliseconds: UInt64 = 1_100, by client: Int = 1, _ outcome: KeyValueOperation.Outcome = .ok,
+        first: UInt64 = first, reads: [UInt64]
+    ) throws -> KeyValueJudge {
+        var judge = KeyValueJudge(
+            options: WorkloadOptions(mix: try OperationMix(parsing: "get=1,put=1")), promise: .eventual)
+        let writes = [
+            (0, first, UInt64.seconds(1), KeyValueOperation.Outcome.ok),
+            (client, Self.second, .milliseconds(milliseconds), outcome),
+        ]
+        for (client, value, time, outcome) in writes {
+            let note = KeyValueNote(.put, .register, 0, argument: value)
+            judge.record(client: client, user: client, note, outcome, result: 0, sent: time, received: time + 10)
+        }
+        for (node, value) in reads.enumerated() {
+            let note = KeyValueNote(.get, .register, 0)
+            judge.record(client: node, user: 9, note, .ok, result: value, sent: Self.end, received: Self.end + 10)
+        }
+        return judge
+    }
+
+    private func diverges(_ judge: KeyValueJudge, faults: ClosedRange<UInt64>? = nil, isReplicated: Bool = true) -> Bool
+    {
+        judge.divergence(ofReadsSince: Self.end, faults: faults, isReplicated: isReplicated) != nil
+    }
+
+    @Test("replicas must agree, on either of two writes that are close in time")
+    func agreement() throws {
+        #expect(diverges(try judge(reads: [Self.first, Self.second])))
+        #expect(!diverges(try judge(reads: [Self.first, Self.first])))
+        #expect(!diverges(try judge(reads: [Self.second, Self.second])))
+        #expect(diverges(try judge(reads: [ValueIdentity.absent])))
+    }
+
+    @Test("an acknowledged write replaces its client's earlier one, one that has spread, and any on a single node")
+    func dropped() throws {
+        #expect(diverges(try judge(by: 0, reads: [Self.first])))
+        #expect(diverges(try judge(secondAt: 4_000, reads: [Self.first])))
+        #expect(diverges(try judge(reads: [Self.first]), isReplicated: false))
+        #expect(!diverges(try judge(by: 0, .indeterminate, reads: [Self.first])))
+    }
+
+    @Test("a fault excuses the loss of a write only until it has ended")
+    func faults() throws {
+        let span = UInt64.seconds(2)...UInt64.seconds(5)
+        #expect(!diverges(try judge(secondAt: 4_000, reads: [Self.first]), faults: span))
+        #expect(diverges(try judge(secondAt: 8_000, reads: [Self.first]), faults: span))
+    }
+
+    @Test("reads that find only the values from before the load prove nothing")
+    func preloaded() throws {
+        let loaded = UInt64(KeyValueSource.loader + 1) << 36 | 1
+        for (read, word) in [(loaded, "unknown"), (Self.second, "correct")] {
+            #expect(
+                try judge(first: loaded, reads: [read]).verdicts(budgetNanoseconds: .seconds(9))[0].verdict.word == word
+            )
+        }
+    }
+}
