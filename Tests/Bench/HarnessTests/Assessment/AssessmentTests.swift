@@ -1,0 +1,156 @@
+import Measurement
+import ProtocolKit
+import Testing
+import Verification
+import Workload
+
+@testable import Records
+
+@Suite("The assessment of a trial")
+struct AssessmentTests {
+    private typealias Change = @Sendable (inout Observations) -> Void
+
+    private static let violation = JudgedProperty(
+        property: "keys-stay", verdict: .violated(Counterexample(summary: "lost")), basis: "")
+
+    /// Each keeps any trial from passing.
+    private static let defects: [Change] = [
+        { $0.history?.verdicts.append(violation) },
+        { $0.history?.verdicts[0].verdict = .unknown(reason: "no reads") },
+        { $0.servers?.verdicts = [violation] },
+        { $0.servers?.blindSpots = ["an adapter ended"] },
+        { $0.servers?.lacksSyncs = true },
+        { $0.servers?.adapterLimit = "the adapter is the bottleneck" },
+        { $0.servers?.incidents = [IncidentRecord(node: 0, end: "it was restarted")] },
+        { $0.servers?.marks.refuse(.errors, "an outside deployment objects") },
+        { $0.load?.malformedAnswers = 1 },
+        { $0.load?.finalReads = .unanswered },
+        { $0.load?.divergence = "the nodes disagreed" },
+        { $0.load?.earlyEnd = "the simulation reached its limit" },
+        { $0.isInterrupted = true },
+    ]
+
+    /// Each keeps a trial with faults from passing.
+    private static let removals: [Change] = [
+        { $0.history = nil }, { $0.load = nil }, { $0.servers = nil }, { _ = $0.faults.popLast() },
+        { _ = $0.load?.service.popLast() }, { $0.load?.heldAcross?.removeAll() },
+    ]
+
+    @Test("a sound trial passes, and doesn't with any defect or without any one observation")
+    func eachAlone() throws {
+        var sound = try ObservedTrial.refusingWrites(1_000..<2_000)
+        sound.load?.heldAcross = [0]
+        #expect(sound.passes, "\(sound.assessed.verdict) \(sound.assessed.validity)")
+        for (number, change) in (Self.defects + Self.removals).enumerated() {
+            var seen = sound
+            change(&seen)
+            #expect(!seen.passes, "change \(number)")
+        }
+        #expect(Observations(sound.measured).assessed.verdict.isUnknown)
+    }
+
+    @Test("removing observations never turns another outcome into a pass", arguments: 1...20 as ClosedRange<UInt64>)
+    func removal(seed: UInt64) throws {
+        var random = SeededGenerator(seed: seed)
+        var seen = try ObservedTrial.refusingWrites(1_000..<1_000 + random.below(4_000 as UInt64))
+        if random.chance(0.5) { seen.load?.heldAcross = random.chance(0.5) ? [0] : [] }
+        if random.chance(0.2) { seen.faults[1].failure = "it missed" }
+        for defect in Self.defects where random.chance(0.1) { defect(&seen) }
+        var removals = Self.removals
+        random.shuffle(&removals)
+        var hasPassed = seen.passes
+        for remove in removals {
+            remove(&seen)
+            let passes = seen.passes
+            #expect(hasPassed || !passes)
+            hasPassed = passes
+        }
+    }
+
+    @Test("the same observations give the same findings in one block or in eight", arguments: 0..<26 as Range<UInt64>)
+    func blocks(seed: UInt64) throws {
+        var random = SeededGenerator(seed: seed)
+        var whole = try ObservedTrial.observations()
+        var blocks = Array(repeating: whole, count: 8)
+        let note: Change = { $0.servers?.notes = ["a primary was replaced"] }
+        for change in [Self.defects[Int(seed) % Self.defects.count], note]
+            + Self.defects.filter({ _ in random.chance(0.05) })
+        {
+            change(&whole)
+            change(&blocks[random.below(8)])
+        }
+        let one = whole.assessed
+        let eight = try #require(Assessment.record(of: blocks, in: .init(of: one.plan, firstTrial: 1)))
+        #expect(one.verdict.word == eight.verdict.word && one.warnings == eight.warnings)
+        #expect(Set(one.validity.notes) == Set(eight.validity.notes) && one.validity.isValid == eight.validity.isValid)
+    }
+
+    @Test("a block with missing evidence is never discarded")
+    func discarding() throws {
+        var seen = try ObservedTrial.observations()
+        #expect(!seen.showsFailure(after: nil))
+        seen.load?.malformedAnswers = 1
+        #expect(seen.showsFailure(after: nil))
+    }
+
+    @Test("writes that never come back are an outage to the end, although reads go on")
+    func readOnly() throws {
+        for ending in [Ending.failed(.rejected), .indeterminate(.timedOut), .declined] {
+            let record = try ObservedTrial.refusingWrites(1_000..<4_000, with: ending).assessed
+            #expect(record.verdict.reason == "no put succeeded after 'restart 0'" && record.endsWithoutService)
+            let outage = try #require(record.longestOutage)
+            #expect(outage.isUnended && outage.nanoseconds > .milliseconds(2_950))
+        }
+        #expect(try ObservedTrial.refusingWrites(2_500..<4_000).assessed.endsWithoutService)
+        #expect(try ObservedTrial.refusingWrites(3_980..<4_000).passes)
+    }
+
+    @Test("the longest outage is that of the worst kind of operation")
+    func worstKind() throws {
+        let record = try ObservedTrial.refusingWrites(1_000..<3_000).assessed
+        #expect(record.longestOutage?.nanoseconds == .microseconds(2_000_100) && record.validity.isValid)
+        #expect(Set(record.availability.flatMap { $0.outages ?? [] }.compactMap(\.kind)) == ["put"])
+    }
+
+    @Test("a cut that leaked is a missed fault, and proves nothing")
+    func leak() throws {
+        var seen = try ObservedTrial.observations(faults: ["1s partition 0|rest", "2s heal"])
+        #expect(seen.passes)
+        seen.servers?.leak = "nodes 0 and 1 are connected"
+        #expect(seen.assessed.verdict.isUnknown && seen.assessed.validity.refusals == [.faultMissed])
+    }
+
+    @Test("a restart after a kill says that unsynced data was kept")
+    func unsynced() throws {
+        var seen = try ObservedTrial.observations(faults: ObservedTrial.crash)
+        seen.measured.plan.durability = .synced
+        #expect(seen.assessed.warnings.contains { $0.contains("unsynced") })
+        seen.measured.plan.isSimulated = true
+        #expect(seen.assessed.warnings.isEmpty)
+    }
+
+    @Test("an outside deployment's review still changes the record")
+    func review() throws {
+        var seen = try ObservedTrial.observations()
+        seen.observeServers { record in
+            record.warnings.append("reviewed")
+            record.verdicts.append(Self.violation)
+            record.validity.refuse(.serverLost, "gone")
+            record.setExtra("own", 2)
+            record.subjectVersion = "mine 1"
+        }
+        let record = seen.assessed
+        #expect(
+            record.warnings == ["reviewed"] && record.verdict.isViolated && record.validity.refusals == [.serverLost])
+        #expect(record.extra("own") == 2 && record.subjectVersion == "mine 1")
+    }
+
+    @Test(
+        "a threshold passes only if its percentile could be estimated",
+        arguments: [("p50", true), ("p999", false), ("service_p999", false), ("put.p99", false)])
+    func threshold(metric: String, passes: Bool) throws {
+        let record = try ObservedTrial.observations().assessed
+        #expect(try Threshold(parsing: "\(metric) > 5ms").judge(record, as: .failIf).hasPassed == passes)
+        #expect(try Threshold(parsing: "\(metric) < 5ms").judge(record, as: .require).hasPassed == passes)
+    }
+}
