@@ -7,8 +7,8 @@ enum Doubts {
     }
 
     /// The caveats that no mark on a row stands for.
-    static func besidesValidity(for results: LoadedResults) -> [Sentence] {
-        causes(results.records) + unproved(results.records)
+    static func besidesValidity(for results: LoadedResults, explainsVerdicts: Bool = true) -> [Sentence] {
+        causes(results.records) + unproved(explainsVerdicts ? results.records : [])
             + beyondAssumptions(results.records) + unfinishedChanges(results.records) + sparse(results.records)
             + Finality.sentences(for: results.records) + idle(results.records) + incomplete(results)
             + shortCounts(results.records) + unequal(results.records)

@@ -28,6 +28,9 @@ struct RunSummary {
                 ? "The trial" : count == records.count ? "All \(count) trials" : "\(count) of \(records.count) trials"
         }
         if wrong > 0 { return Sentence(text: "\(part(wrong)) broke a promise.", tone: .bad) }
+        if records.count == 1, let reason = records[0].verdict.reason {
+            return Sentence(text: "The trial can't be proved correct, which is not a pass: \(reason).", tone: .doubt)
+        }
         if unknown > 0 {
             let subject = unknown == records.count && unknown > 1 ? "No trial can" : "\(part(unknown)) can't"
             return Sentence(text: "\(subject) be proved correct, which is not a pass.", tone: .doubt)
@@ -87,6 +90,10 @@ struct RunSummary {
 
     /// Says why a fault was missed, if that is the reason to doubt the results.
     private func missedFault(for reason: Validity.Reason) -> String? {
+        // The verdict of a single trial has said so.
+        guard results.records.count > 1 || results.records.first?.verdict.reason?.contains(" missed: ") != true else {
+            return nil
+        }
         let note = results.records.flatMap(\.validity.notes).first { $0.hasPrefix("\(reason.rawValue): ") }
         return reason == .faultMissed ? note.map { "\($0.capitalisedSentence)." } : nil
     }
@@ -107,7 +114,7 @@ struct RunSummary {
             + unrecovered + RecoverySection.events(in: results.records)
             + LockFailureTable.untestedPromises(of: results.records)
             + LockFailureTable.briefAnswer(of: results.run.lockFailures ?? [])
-            + (doubts ?? []) + Doubts.besidesValidity(for: results)
+            + (doubts ?? []) + Doubts.besidesValidity(for: results, explainsVerdicts: results.records.count > 1)
             + Doubts.brief(for: results.records).map { Sentence(text: $0) } + ending
         return (sentences.isEmpty ? [] : [.sentences(sentences)])
             + stories.prefix(Self.mostStories.told).map { .command("To run the violated trial again:", $0.command) }
