@@ -36,7 +36,7 @@ enum RecoverySection {
     private static func lostLeaders(_ records: [TrialRecord]) -> [Sentence] {
         let lost = records.filter { record in
             record.leaderLosses ?? 0 > 0
-                && !record.plan.faults.contains { fault in ["kill", "partition"].contains(where: fault.text.hasPrefix) }
+                && !record.plan.faults.contains { $0.form?.killedNode != nil || $0.form?.isPartition == true }
         }
         guard !lost.isEmpty else { return [] }
         let clauses = lost.prefix(mostNamed).map { record in

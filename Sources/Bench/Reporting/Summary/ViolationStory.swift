@@ -62,7 +62,7 @@ struct ViolationStory {
     private var faults: [(time: UInt64, text: String, isCrash: Bool)] {
         guard let start = example.windowStartNanoseconds else { return [] }
         return record.faults.compactMap { fault in
-            let isCrash = fault.fault.prefixMatch(of: /(kill|wipe) \d/) != nil && fault.role != "follower"
+            let isCrash = fault.form?.killedNode != nil && fault.role != "follower"
             return fault.happenedAfterNanoseconds.map {
                 (start &+ $0, fault.fault + (fault.role.map { " (the \($0))" } ?? ""), isCrash)
             }
