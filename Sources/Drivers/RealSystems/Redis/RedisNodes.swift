@@ -194,7 +194,10 @@ final class RedisNodes: ServerGroup {
         hasReplicas.value = states.contains { $0.facts["connected_slaves"] != "0" }
         guard !plan.connect.isEmpty else { return }
         notes.add("mode \(topology.value.mode.rawValue)")
-        for (node, state) in zip(holders, states) { runs.value[node.endpoint.address] = state.facts["run_id"] }
+        // The processes of servers that the trial has started are watched, and a fault may restart them.
+        for (node, state) in zip(holders, states) where plan.subject.sharesServers {
+            runs.value[node.endpoint.address] = state.facts["run_id"]
+        }
         evictionsBefore.value = states.compactMap(\.evictedKeys).reduce(0, &+)
     }
 
