@@ -1,3 +1,4 @@
+import ProtocolKit
 import Foundation
 import LoadGeneration
 import LoopbackRuntime
@@ -20,6 +21,8 @@ final class Drill {
     private let findLeaders: (@Sendable () -> [SeenLeader])?
     private var processes: [pid_t] = []
     private var deadline: UInt64?
+    /// How long the servers took to name their leader before the first command.
+    private var lookNanoseconds: UInt64?
     /// The leader that the latest command to name one was given, or else the first command.
     private var struck: SeenLeader?
     /// Whether a command still ran when the window ended.
@@ -40,7 +43,7 @@ final class Drill {
     /// Starts a command with `/bin/sh`. A command whose text names a variable without a value isn't run. A script that
     /// the command calls gets such a variable unset, so it should begin with `set -u`.
     func start(_ command: String) throws {
-        let leader = findLeaders?().first
+        let leader = leader(for: command)
         let known = (leader?.variables(named: Self.leaderName) ?? [:]).merging(
             struck?.variables(named: Self.struckName) ?? [:]
         ) { $1 }
@@ -60,6 +63,18 @@ final class Drill {
         else { throw DeploymentError("it couldn't be started: \(String(cString: strerror(errno)))") }
         if processes.isEmpty || command.contains(Self.leaderName) { struck = leader }
         processes.append(process)
+    }
+
+    /// A later command may be the one that brings the servers back. So unless it names the leader, it waits only a little
+    /// longer for their answer than the first command did.
+    private func leader(for command: String) -> SeenLeader? {
+        guard let findLeaders else { return nil }
+        if let lookNanoseconds, !command.contains(Self.leaderName) {
+            return StoppableWork.result(within: .milliseconds(50) + 3 * lookNanoseconds, of: findLeaders)?.first
+        }
+        let start = MonotonicClock.now()
+        defer { lookNanoseconds = lookNanoseconds ?? MonotonicClock.now() - start }
+        return findLeaders().first
     }
 
     /// A server that a command starts would otherwise hold the pipes and locks of coordbench's caller for as long as it runs.

@@ -26,6 +26,13 @@ final class StoppableWork<Result: Sendable>: Sendable {
         return work.result.withLock { $0 }
     }
 
+    /// Waits for the work's result; nil if it takes longer than this.
+    static func result(within nanoseconds: UInt64, of work: @escaping @Sendable () -> Result) -> Result? {
+        let work = StoppableWork(work)
+        _ = work.isDone(Patience(nanoseconds: nanoseconds))
+        return work.result.withLock { $0 }
+    }
+
     private func isDone(_ patience: Patience) -> Bool {
         while done.wait(timeout: .now() + .milliseconds(20)) == .timedOut {
             if patience.isOver { return false }

@@ -50,6 +50,7 @@ final class StakedLock {
     }
 
     var isWanted: Bool { state == .wanted }
+    var isHeld: Bool { state == .held }
     /// Whether the judge has all that it will get.
     var isOver: Bool { state == .released && releases == 0 && !(isHandingOver && acquisitions > 0) }
     var isIdle: Bool { isOver && acquisitions == 0 }

@@ -34,7 +34,11 @@ final class StakedLocks: Stakes {
         lock.take(at: now, until: deadline)
     }
 
-    func isPlacing(at now: UInt64) -> Bool { now < deadline && all.last?.isWanted == true }
+    func isPlacing(at now: UInt64) -> Bool {
+        guard let latest = all.last, latest.isWanted else { return false }
+        // An older lock serves too, so a fault that may end an outage hardly waits.
+        return now < (all.contains(where: \.isHeld) ? latest.began + .milliseconds(20) : deadline)
+    }
 
     func noteStrike() {
         guard let fault = comingFault.take() else { return }
