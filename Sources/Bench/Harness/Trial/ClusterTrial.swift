@@ -260,6 +260,8 @@ extension ClusterTrial {
     }
 
     private func readFinalState() -> LoadStatus {
+        let served = load.goOn(untilServed: seen.awaitedKinds, environment.interruption)
+        seen.load?.servedInOvertime = served
         load.finish(insisting: seen.needsFinalReads)
         let status = load.status()
         seen.measured.serverErrors = status.serverErrors.isEmpty ? nil : status.serverErrors

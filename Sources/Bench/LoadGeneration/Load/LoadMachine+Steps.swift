@@ -7,6 +7,7 @@ extension LoadMachine {
     /// Begins the warm-up of a turn that was planned for `start`.
     mutating func begin(_ turn: LoadTurn, at start: UInt64, now: UInt64) {
         (phase, turnNanoseconds) = (.warmUp, turn.windowNanoseconds)
+        if turn.isOvertime { recorder.beginOvertime() }
         recorder.beginWindow(at: start + turn.warmUpNanoseconds, nanoseconds: turn.windowNanoseconds)
         longHolds.begin(at: start, for: turn.longHoldsNanoseconds, of: plan, isFirstGenerator: share.generator == 0)
         var own = plan

@@ -9,6 +9,8 @@ package struct LoadTurn: Sendable, Codable {
     package var seed: UInt64
     /// The first part of the warm-up, which has ``LongHolds``.
     package var longHoldsNanoseconds: UInt64 = 0
+    /// Whether the turn follows the last window, only to show that service comes back.
+    package var isOvertime = false
 
     package init(warmUpNanoseconds: UInt64, windowNanoseconds: UInt64, seed: UInt64) {
         (self.warmUpNanoseconds, self.windowNanoseconds, self.seed) = (warmUpNanoseconds, windowNanoseconds, seed)

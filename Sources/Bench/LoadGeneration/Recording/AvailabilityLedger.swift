@@ -66,9 +66,6 @@ package struct AvailabilityLedger {
             roundTrip: plan.paceOfSurroundings.nanoseconds, holds: UInt64(rivals) &* plan.longestHoldNanoseconds)
     }
 
-    /// When each fault struck.
-    var strikes: [UInt64] { periods.dropFirst().map(\.from) }
-
     func side(ofClient client: Int) -> Int { sideOfClient[client] }
 
     /// Whether an operation that ends in this way serves its user. A declined one does only if the load gets no others.

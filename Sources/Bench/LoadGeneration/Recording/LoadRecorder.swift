@@ -47,6 +47,8 @@ package struct LoadRecorder {
     package var silences: Silences?
     /// Nil in the simulator.
     var setbacks: PartialOutages?
+    /// The kinds of operation that have succeeded in turns after the last window; nil before those.
+    private(set) var servedInOvertime: Set<String>?
     package var windowStart = UInt64.max { willSet { endBurst() } }
     package var windowEnd = UInt64.max { willSet { endBurst() } }
     /// Whether operations that end now belong to the current turn. False once the turn's unfinished operations have
@@ -69,6 +71,11 @@ package struct LoadRecorder {
         windowEnd = start + nanoseconds
         isOpen = true
         givenUp.beginWindow(nanoseconds: nanoseconds)
+    }
+
+    mutating func beginOvertime() {
+        availability = nil
+        servedInOvertime = servedInOvertime ?? []
     }
 
     /// All operations of the turn are accounted for; one that ends later doesn't count.
@@ -232,7 +239,10 @@ package struct LoadRecorder {
             } else if let wait = measured(from: intended, to: received) {
                 silences?.outlast(wait)
             }
-            guard isCounted else { return }
+            guard isCounted else {
+                if case .answered = ending { servedInOvertime?.insert(names[kind]) }
+                return
+            }
             kinds[kind].completed &+= 1
             account.completed &+= 1
             kinds[kind].latency.record(received &- intended)

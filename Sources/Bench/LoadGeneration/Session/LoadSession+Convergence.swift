@@ -45,7 +45,7 @@ extension LoadSession {
 
     /// A fault that no other ends lasts until the window does.
     private var faultSpan: ClosedRange<UInt64>? {
-        guard let strikes = load.recorder.availability?.strikes, let first = strikes.first, let last = strikes.last
+        guard let first = strikes.first, let last = strikes.last
         else { return nil }
         return first...(plan.faults.last?.form?.isEnding == true ? last : .max)
     }

@@ -21,7 +21,7 @@ extension LoadSession {
             default: break
             }
             load.recorder.availability?.strike(fault, at: MonotonicClock.now())
-            stakes?.noteStrike()
+            noteStrike()
             beginProbes()
         }
     }
@@ -30,8 +30,13 @@ extension LoadSession {
     package func beginPeriod(since fault: String) {
         loop.perform { [self] in
             load.recorder.availability?.beginPeriod(since: fault, at: MonotonicClock.now())
-            stakes?.noteStrike()
+            noteStrike()
         }
+    }
+
+    private func noteStrike() {
+        strikes.append(MonotonicClock.now())
+        stakes?.noteStrike()
     }
 
     /// Puts the promise at stake in a fault that is about to strike, by its position in the plan.

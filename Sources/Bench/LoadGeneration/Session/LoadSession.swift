@@ -25,6 +25,8 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
     var probes: [Int: OutageProbes] = [:]
     /// Nil unless this generator puts the promise at stake in faults.
     var stakes: (any Stakes)?
+    /// When each fault struck.
+    var strikes: [UInt64] = []
     var isInterrupted = false
     /// The rest of the window that was closed so that the judge can settle, in nanoseconds.
     var nanosecondsLeft: UInt64 = 0

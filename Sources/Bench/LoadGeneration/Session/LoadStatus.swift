@@ -43,6 +43,7 @@ package struct LoadStatus: Sendable, Codable {
     /// See ``Stakes/heldAcross``.
     package var heldAcross: Set<Int>?
     package var divergence: String?
+    package var servedInOvertime: Set<String> = []
 
     package mutating func add(_ other: LoadStatus) {
         (failure, obstacle) = (failure ?? other.failure, obstacle ?? other.obstacle)
@@ -59,6 +60,7 @@ package struct LoadStatus: Sendable, Codable {
         isStaking = isStaking || other.isStaking
         heldAcross = heldAcross ?? other.heldAcross
         divergence = divergence ?? other.divergence
+        servedInOvertime.formUnion(other.servedInOvertime)
         ended += other.ended
         issued += other.issued
         mayHaveWritten = mayHaveWritten || other.mayHaveWritten
@@ -113,6 +115,6 @@ extension LoadSession {
             lacksFinalState: phase == .ended && (lacksFinalReads || scripts.lacksAnswers),
             hasFinalReads: hasFinalReads, malformedAnswers: malformedAnswers + driver.errors.unreadAnswers,
             knowsWrites: service.knowsWrites, isStaking: stakes?.isPlacing(at: MonotonicClock.now()) == true,
-            heldAcross: stakes?.heldAcross, divergence: divergence)
+            heldAcross: stakes?.heldAcross, divergence: divergence, servedInOvertime: recorder.servedInOvertime ?? [])
     }
 }

@@ -49,8 +49,10 @@ package enum Assessment {
         record.validity = marks(in: block)
         let gap = Evidence(block, record).gap
         if let service = ServiceAfterFaults(block, record) {
-            // The rule for all kinds together has more exact advice.
-            if let failure = service.failure, !record.isInterrupted, !TrialValidity.hasErrors(record) {
+            if block.load?.servedInOvertime.isEmpty == false, block.awaitedKinds.isEmpty {
+                record.validity.refuse(.errors, "service came back only after the window; use a longer --duration")
+            } else if let failure = service.failure, !record.isInterrupted, !TrialValidity.hasErrors(record) {
+                // If no kind was served, `TrialValidity` has more exact advice.
                 record.validity.refuse(.errors, failure)
             }
             record.availability = service.availability

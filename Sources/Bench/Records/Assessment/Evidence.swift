@@ -19,7 +19,7 @@ struct Evidence {
         guard let servers = block.servers else { return "the servers weren't examined" }
         let gaps = [
             doubt(aboutMalformedAnswers: load.malformedAnswers), unreadWrites(load), servers.blindSpots.first, lostNode,
-            missedFault, unansweredKind(load), lostService(load), unstakedFault(load), load.divergence,
+            missedFault, unansweredKind(load), lostService, unstakedFault(load), load.divergence,
         ]
         return gaps.compactMap(\.self).first
     }
@@ -39,13 +39,11 @@ struct Evidence {
         return record.incidents?.first { $0.end != nil }.map { "node \($0.node) ended without a fault" }
     }
 
-    /// A promise wasn't tested for operations that never worked again, although the faults had ended.
-    ///
-    /// Some of our algorithms stay down by design, as in a retry storm. Their trial is invalid, and keeps its verdict.
-    private func lostService(_ load: LoadObservation) -> String? {
-        guard load.isForeign, !load.isShortOfNodes, !record.isInterrupted else { return nil }
-        guard record.happenedFaults.last?.isEnding == true else { return nil }
-        return ServiceAfterFaults(block, record)?.unservedKind
+    private var lostService: String? {
+        guard !record.isInterrupted, let kind = block.awaitedKinds.first, let last = record.faults.last else {
+            return nil
+        }
+        return "no \(kind) succeeded after '\(last.fault)'"
     }
 
     /// A server that forgets its locks shows that only if one is held when the fault strikes.
@@ -100,6 +98,15 @@ extension Observations {
         // A lost majority explains errors, as does overload of our algorithms. The trial is invalid for them.
         let mayFail = load.isShortOfNodes || (!load.isForeign && measured.plan.faults.isEmpty)
         return !(mayFail && TrialValidity.hasErrors(draft))
+    }
+
+    /// The kinds of operation that haven't succeeded since the faults ended. The verdict needs each of them.
+    ///
+    /// Some of our algorithms stay down by design, as in a retry storm. Their trial is invalid, and keeps its verdict.
+    package var awaitedKinds: [String] {
+        guard let load, load.isForeign, !load.isShortOfNodes, faults.last?.form?.isEnding == true else { return [] }
+        let unserved = ServiceAfterFaults(self, draft)?.unservedKinds ?? []
+        return unserved.filter { !load.servedInOvertime.contains($0) }
     }
 
     /// Says that links or syncs weren't as slow as planned; nil if they were.

@@ -65,6 +65,8 @@ package struct LoadObservation: Sendable {
     package var isDrillLate = false
     /// The service of each kind of operation on each side; empty in a trial without faults.
     package var service: [KindService] = []
+    /// The kinds that succeeded when the load went on after the window.
+    package var servedInOvertime: Set<String> = []
     /// The positions of the faults across which a lock was held and then asked for; nil if no lock must outlast them.
     package var heldAcross: Set<Int>?
     package var finalReads = FinalReads.unanswered

@@ -81,10 +81,9 @@ struct ServiceAfterFaults {
 
     // MARK: The return of service
 
-    /// A kind that no client was served after the last fault, in words; nil if there is none.
-    var unservedKind: String? {
-        let kind = record.operations.map(\.kind).first { kind in !service.contains { $0.kind == kind && isServed($0) } }
-        return kind.map { "no \($0) succeeded after '\(last.fault.fault)'" }
+    /// The kinds that no client was served after the last fault.
+    var unservedKinds: [String] {
+        record.operations.map(\.kind).filter { kind in !service.contains { $0.kind == kind && isServed($0) } }
     }
 
     /// Says which kind of operation didn't come back for good; nil if all did, for the clients of some side.

@@ -105,6 +105,16 @@ struct AssessmentTests {
         #expect(try ObservedTrial.refusingWrites(3_980..<4_000).passes)
     }
 
+    @Test("writes that come back only after the window give a verdict, but no valid row")
+    func overtime() throws {
+        var seen = try ObservedTrial.refusingWrites(1_000..<4_000)
+        #expect(seen.awaitedKinds == ["put"])
+        seen.load?.servedInOvertime = ["get"]
+        #expect(seen.assessed.verdict.isUnknown)
+        seen.load?.servedInOvertime = ["get", "put"]
+        #expect(seen.assessed.verdict.isCorrect && seen.assessed.validity.refusals == [.errors])
+    }
+
     @Test("the longest outage is that of the worst kind of operation")
     func worstKind() throws {
         let record = try ObservedTrial.refusingWrites(1_000..<3_000).assessed
