@@ -7,6 +7,7 @@ import Yams
 extension SystemFile {
     private static let keys = [
         "system", "description", "service", "promise", "options", "nodes", "durability", "start", "start-timeout",
+        "watch-connections",
         "peer-format", "ports", "leader", "client", "network",
     ]
     package static let nodeRange = 1...64
@@ -93,6 +94,9 @@ extension SystemFile {
         durabilities = try top.words("durability", among: Durability.allCases.map(\.rawValue)).compactMap(
             Durability.init)
         start = try top.text("start")?.value
+        let watch = try top.word("watch-connections", among: ["true", "false"])
+        // A program can gain no rights under the filter.
+        watchesConnections = watch.map { $0 == "true" } ?? (start?.contains("sudo ") != true)
         if let format = try top.text("peer-format") { peerFormat = try TextTemplate(format, knowing: variablesOfNode) }
     }
 

@@ -97,6 +97,8 @@ package struct SystemFile: Sendable {
     /// The shell command of a node; nil if the nodes must run already.
     package var start: String?
     package var startNanoseconds = UInt64.seconds(30)
+    /// Whether a filter shows each connection that a node makes, in a trial with cuts or slow links.
+    package var watchesConnections = true
     /// One entry of `$PEERS`; nil for the address alone.
     package var peerFormat: TextTemplate?
     package var ports: [Port] = []

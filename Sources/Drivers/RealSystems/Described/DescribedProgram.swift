@@ -30,6 +30,7 @@ struct DescribedProgram: Deployable {
     }
 
     var countsElections: Bool { system.countsElections }
+    var watchesConnections: Bool { system.file.watchesConnections && CallFilter.obstacle == nil }
 
     func hasLeader(among members: Int) -> Bool { system.hasLeader(among: members) }
 

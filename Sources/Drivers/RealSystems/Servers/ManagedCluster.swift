@@ -83,7 +83,7 @@ final class ManagedCluster: MemberProcesses {
             network == nil && (layout.isRelayed || layout.relaysClients)
             ? try PeerRelay(layout, uses: product.ports) { [members] in members.processes() } : nil
         var onDial: CallFilter.DialWatch?
-        if plan.systemFile != nil, layout.isRelayed, let relay, CallFilter.obstacle == nil {
+        if layout.isRelayed, let relay, product.watchesConnections {
             onDial = { relay.noteDial(by: $0, to: $1) }
         }
         filter = try CallFilter(brake: brake, onDial: onDial)

@@ -18,6 +18,8 @@ protocol Deployable: Sendable {
     var statusNanoseconds: UInt64 { get }
     /// The network of members that speak Maelstrom's protocol; nil if they have sockets.
     var network: MessageNetwork? { get }
+    /// Whether members may dial each other past the relay, and that can be watched.
+    var watchesConnections: Bool { get }
     /// The ports that each member listens on.
     var ports: [PortUse] { get }
 
@@ -105,6 +107,7 @@ extension Deployable {
     var startNanoseconds: UInt64 { .seconds(90) }
     var statusNanoseconds: UInt64 { .milliseconds(500) }
     var network: MessageNetwork? { nil }
+    var watchesConnections: Bool { false }
     var sparesAddresses: Bool { false }
     var asksForCertificate: Bool { false }
 

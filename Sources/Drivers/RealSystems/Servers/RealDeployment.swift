@@ -302,7 +302,8 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
         seen.extras["elections"] = elections.map { Double($0) }
         seen.staysUp = staysUp
         if let closedMember { seen.blindSpots.append("node \(closedMember) took no connections after its restart") }
-        if trial.plan.systemFile != nil, trial.plan.hasCuts, product.network == nil, let reason = CallFilter.obstacle {
+        if trial.plan.systemFile != nil, trial.plan.hasCuts, product.network == nil, !product.watchesConnections {
+            let reason = CallFilter.obstacle ?? "watch-connections is false"
             seen.notes.append("short connections past the relay can't be seen here: \(reason)")
         }
         seen.leak = leak
