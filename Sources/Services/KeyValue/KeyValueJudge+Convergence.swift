@@ -46,6 +46,8 @@ private struct Replacement {
 
     /// The time in which a write is expected to reach all replicas.
     private static let spreadNanoseconds = UInt64.seconds(2)
+    /// The time after which a key must have some value that outlasts a fault.
+    private static let copyNanoseconds = UInt64.milliseconds(500)
 
     /// - Parameter origin: the write that left the final value; nil if the key has none.
     func mustReplace(_ origin: KeyValueOperation?, by write: KeyValueOperation) -> Bool {
@@ -53,8 +55,10 @@ private struct Replacement {
         guard kept < write.invokedNanoseconds else { return false }
         guard isReplicated else { return true }
         let calm = faults?.upperBound ?? 0
-        if write.invokedNanoseconds < calm {
-            return origin == nil && write.returnedNanoseconds + Self.spreadNanoseconds < faults?.lowerBound ?? 0
+        if let faults, write.invokedNanoseconds < calm {
+            guard origin != nil else { return write.returnedNanoseconds + Self.copyNanoseconds < faults.lowerBound }
+            let hadSpread = write.returnedNanoseconds + Self.spreadNanoseconds < faults.lowerBound
+            return hadSpread && write.invokedNanoseconds - kept > Self.spreadNanoseconds
         }
         guard let origin else { return true }
         // Without faults, a client stays with its replica.

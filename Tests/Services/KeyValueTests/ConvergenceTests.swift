@@ -61,6 +61,12 @@ struct ConvergenceTests {
         #expect(diverges(try judge(secondAt: 8_000, reads: [Self.first]), faults: span))
     }
 
+    @Test("a fault that never ends excuses no loss of a write that had spread before it")
+    func lastingFault() throws {
+        #expect(diverges(try judge(secondAt: 4_000, reads: [Self.first]), faults: UInt64.seconds(7)...UInt64.max))
+        #expect(diverges(try judge(reads: [ValueIdentity.absent]), faults: UInt64.seconds(2)...UInt64.max))
+    }
+
     @Test("reads that find only the values from before the load prove nothing")
     func preloaded() throws {
         let loaded = UInt64(KeyValueSource.loader + 1) << 36 | 1

@@ -16,6 +16,10 @@ extension LoadSession {
             !isInterrupted,
             withConvergingJudge({ $0.awaitsConvergence }) == true
         else { return end(now) }
+        guard plan.systemFile == nil || share.clients.count >= plan.nodes else {
+            divergence = "not every node was read; use at least \(plan.nodes * plan.generators) clients"
+            return end(now)
+        }
         divergence = "the nodes' final states weren't compared"
         readReplica(0, since: now, until: now + plan.pace.timeout(Self.convergence.limit))
     }
@@ -43,11 +47,15 @@ extension LoadSession {
         }
     }
 
-    /// A fault that no other ends lasts until the window does.
+    /// A cut or a pause that no other fault ends lasts until the window does.
     private var faultSpan: ClosedRange<UInt64>? {
         guard let first = strikes.first, let last = strikes.last
         else { return nil }
-        return first...(plan.faults.last?.form?.isEnding == true ? last : .max)
+        let forms = plan.faults.compactMap(\.form)
+        let staysCut = forms.last { $0.isCut || $0 == .heal }?.isCut == true
+        let pauses = forms.count { if case .pause = $0 { true } else { false } }
+        let resumptions = forms.count { if case .resume = $0 { true } else { false } }
+        return first...(staysCut || pauses > resumptions || plan.isDrill ? .max : last)
     }
 
     private func withConvergingJudge<Value>(_ body: (any ConvergingJudge) -> Value?) -> Value? {
