@@ -34,7 +34,8 @@ final class StakedWrites<Operation>: Stakes {
         }
         placed.append(next)
         latest = now
-        deadline = now + waitNanoseconds
+        // After the first fault the servers may be down, and waiting would prolong that.
+        deadline = now + waitNanoseconds + (placed.count == 2 ? .milliseconds(230) : 0)
         send(next.write, placed.count - 1) { [self] in if latest == now { deadline = 0 } }
     }
 
