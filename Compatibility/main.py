@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import argparse
 import json
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -13,6 +14,8 @@ from functools import partial
 from pathlib import Path
 
 import data_folders
+import doctor
+import input_files
 import result_files
 import surface
 import swift_api
@@ -20,6 +23,8 @@ from program import Program
 
 HERE = Path(__file__).resolve().parent
 SURFACE, SWIFT_API = HERE / "surface.txt", HERE / "swift-api.txt"
+# After a restart these systems wait 30 s for old leases to end. Their checks get threads of their own.
+WAITING = ("redis-lock", "redlock")
 
 
 def lines(file: Path) -> set[str]:
@@ -34,6 +39,8 @@ def record(program: Program) -> None:
     with tempfile.TemporaryDirectory() as name:
         scratch = Path(name)
         systems = json.loads(program.run("list", "--format", "json", folder=scratch).stdout)["systems"]
+        input_files.write(program, scratch / "inputs")
+        doctor.write(program, scratch / "doctor.json")
         result_files.write(program, scratch / "files")
         with ThreadPoolExecutor(4) as pool:
             jobs = [
@@ -64,22 +71,33 @@ def check(program: Program) -> list[str]:
         offered.update(find())
         return []
 
+    def serve(sample: Path) -> list[str]:
+        faults = data_folders.check(program, sample)
+        # The nodes fill new segments with zeros, which add up to gigabytes.
+        shutil.rmtree(sample, ignore_errors=True)
+        return faults
+
     jobs: dict[str, Callable[[], list[str]]] = {
         "Swift": lambda: swift_api.broken(lines(SWIFT_API), swift_api.of(program)) + swift_api.undocumented(program),
     }
-    with tempfile.TemporaryDirectory() as name, ThreadPoolExecutor(6) as pool:
+    with tempfile.TemporaryDirectory() as name, ThreadPoolExecutor(6) as pool, ThreadPoolExecutor(32) as waiting:
         for archive in sorted(HERE.glob("samples/*.tar.gz")):
             folder = Path(name) / archive.name.split(".")[0]
             folder.mkdir()
             subprocess.run(["tar", "-xzf", archive, "--no-same-owner", "-C", folder], check=True)
             jobs[f"{folder.name} files"] = partial(result_files.check, program, folder / "files")
             jobs[f"{folder.name} commands"] = partial(offer, partial(surface.of_commands, program, folder / "files"))
+            # Releases before e857204e have no samples of inputs or of `doctor`.
+            if (folder / "inputs").exists():
+                jobs[f"{folder.name} inputs"] = partial(input_files.check, program, folder / "inputs")
+                jobs[f"{folder.name} doctor"] = partial(doctor.check, program, folder / "doctor.json")
             for sample in sorted(folder.glob("served/*")):
-                jobs[f"{folder.name} {sample.name}"] = partial(data_folders.check, program, sample)
+                jobs[f"{folder.name} {sample.name}"] = partial(serve, sample)
         for system in surface.CLIENT_PORTS:
             jobs[f"client port of {system}"] = partial(offer, partial(surface.of_client_port, program, system))
+        started = {title: (waiting if title.endswith(WAITING) else pool).submit(work) for title, work in jobs.items()}
         faults = []
-        for title, job in [(title, pool.submit(work)) for title, work in jobs.items()]:
+        for title, job in started.items():
             faults += [f"{title}: {fault}" for fault in ([repr(job.exception())] if job.exception() else job.result())]
     faults += [f"gone or changed: {line}" for line in sorted(lines(SURFACE) - offered)]
     print(f"{len(jobs)} checks of {len(lines(SURFACE) | lines(SWIFT_API))} promises: {len(faults)} broken")

@@ -28,11 +28,11 @@ class Program:
     def executable(self) -> Path:
         return self.build / "coordbench"
 
-    def run(self, *words: str, folder: Path) -> subprocess.CompletedProcess[str]:
+    def run(self, *words: str, folder: Path, **variables: str) -> subprocess.CompletedProcess[str]:
         return subprocess.run(
             [self.executable, *words],
             cwd=folder,
-            env={**os.environ, "COORDBENCH_QUICK": "1"},
+            env={**os.environ, "COORDBENCH_QUICK": "1", **variables},
             stdin=subprocess.DEVNULL,
             capture_output=True,
             text=True,

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import re
 import subprocess
+import sys
 import tempfile
 from collections import defaultdict
 from collections.abc import Iterator
@@ -30,6 +31,10 @@ def of(program: Program) -> set[str]:
     offered = products(program)
     lines = {f"{module}\t\tproduct {product}" for product, modules in offered.items() for module in modules}
     for module in {module for modules in offered.values() for module in modules}:
+        # A build of only the program lacks `FuzzTargets`. `record` then keeps its lines, and `check` fails.
+        if not (program.build / "Modules" / f"{module}.swiftmodule").exists():
+            print(f"warning: {module} isn't built, so its declarations aren't read", file=sys.stderr)
+            continue
         sources = "".join(file.read_text() for file in program.checkout.glob(f"Sources/**/{module}/**/*.swift"))
         for source in [module, *re.findall(r"^@_exported import (\w+)", sources, re.MULTILINE)]:
             lines |= {f"{module}\t{line}" for line in declarations(program, source)}

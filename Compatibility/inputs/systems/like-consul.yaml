@@ -1,0 +1,4 @@
+service: key-value
+promise: eventual
+start: ./server
+client: consul

@@ -1,0 +1,4 @@
+service: transactions
+promise: serializable
+start: ./server
+client: {driver: postgresql, address: 'postgresql://me@$ADDRESS/test'}

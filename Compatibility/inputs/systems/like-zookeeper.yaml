@@ -1,0 +1,4 @@
+service: key-value
+promise: session
+start: ./server
+client: zookeeper

@@ -1,0 +1,4 @@
+service: txn-list-append
+promise: read-committed
+start: ./server
+network: maelstrom
