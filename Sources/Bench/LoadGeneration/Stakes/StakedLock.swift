@@ -19,6 +19,8 @@ final class StakedLock {
 
     private enum State { case wanted, held, challenged, released }
 
+    /// Faults within this time count as one.
+    private static let togetherNanoseconds = UInt64.milliseconds(500)
     private static let retryNanoseconds = UInt64.milliseconds(20)
     private static let leastWaitNanoseconds = UInt64.milliseconds(100)
 
@@ -38,7 +40,7 @@ final class StakedLock {
     private var releases = 0
     /// Whether the rival may be about to get the released lock. A hold is judged only with its release.
     private var isHandingOver = false
-    private var faults: [Int] = []
+    private var faults: [(number: Int, time: UInt64)] = []
     private var tested: [Int] = []
 
     init(slot: Int, lease: UInt64, timeout: UInt64, _ requests: Requests, at now: UInt64) {
@@ -57,7 +59,7 @@ final class StakedLock {
     /// The faults that struck during the hold, and before the rival asked.
     var testedFaults: [Int] { isOver ? tested : [] }
 
-    func note(fault: Int) { if state == .held { faults.append(fault) } }
+    func note(fault: Int, at time: UInt64) { if state == .held { faults.append((fault, time)) } }
 
     /// Lets the holder try until it has a lock.
     func take(at sent: UInt64, until deadline: UInt64) {
@@ -72,8 +74,7 @@ final class StakedLock {
             state = .held
             release = granted
             requests.setAlarm(max(now, sent + lease / 5 * 3)) { self.challenge(at: $0) }
-            // Servers that grant nothing until the lease ends have kept the promise too.
-            requests.setAlarm(max(now, sent + lease)) { _ in self.end(isTested: true) }
+            requests.setAlarm(max(now, sent + lease)) { _ in self.expire() }
         }
     }
 
@@ -121,9 +122,17 @@ final class StakedLock {
         requests.setAlarm(now + Self.retryNanoseconds) { self.takeFreeLock(at: $0) }
     }
 
+    /// Servers that grant nothing until the lease ends have kept the promise through the latest faults. After earlier
+    /// ones they may have granted locks, while the rival didn't ask.
+    private func expire() {
+        let latest = faults.last?.time ?? 0
+        faults.removeAll { $0.time + Self.togetherNanoseconds < latest }
+        end(isTested: true)
+    }
+
     private func end(isTested: Bool) {
         guard let release = release.take() else { return }
-        if isTested, state == .challenged { tested = faults }
+        if isTested, state == .challenged { tested = faults.map(\.number) }
         state = .released
         isHandingOver = isTested
         send(release) { [self] now in

@@ -14,7 +14,7 @@ final class StakedLocks: Stakes {
     private let plan: PlannedTrial
     private let requests: StakedLock.Requests
     private var all: [StakedLock] = []
-    private var comingFault: Int?
+    private var comingFault: (number: Int, time: UInt64)?
     private var deadline: UInt64 = 0
 
     init(_ plan: PlannedTrial, _ requests: StakedLock.Requests) {
@@ -23,7 +23,7 @@ final class StakedLocks: Stakes {
     }
 
     func place(before fault: Int, at now: UInt64) {
-        comingFault = fault
+        comingFault = (fault, now)
         let lease = plan.workload.leaseNanoseconds
         if let latest = all.last, !latest.isOver, now < latest.began + lease / 4 { return }
         let taken = all.filter { !$0.isIdle }.map(\.slot)
@@ -42,7 +42,7 @@ final class StakedLocks: Stakes {
 
     func noteStrike() {
         guard let fault = comingFault.take() else { return }
-        for lock in all { lock.note(fault: fault) }
+        for lock in all { lock.note(fault: fault.number, at: fault.time) }
     }
 
     func settle(at now: UInt64, then done: @escaping () -> Void) {

@@ -19,7 +19,7 @@ struct Evidence {
         guard let servers = block.servers else { return "the servers weren't examined" }
         let gaps = [
             doubt(aboutMalformedAnswers: load.malformedAnswers), unreadWrites(load), servers.blindSpots.first, lostNode,
-            missedFault, unansweredKind(load), lostService, unstakedFault(load), load.divergence,
+            missedFault, unansweredKind(load), lostService, unstakedFault(load), shortLease(load), load.divergence,
         ]
         return gaps.compactMap(\.self).first
     }
@@ -54,6 +54,19 @@ struct Evidence {
         for (number, (planned, fault)) in faults where planned.threatensState && !held.contains(number) {
             guard !held.isEmpty, wasDown(before: fault.afterNanoseconds) else {
                 return "no lock was held across '\(fault.fault)' and asked for afterwards"
+            }
+        }
+        return nil
+    }
+
+    /// The only server has no lock to remember if every lease ends while it is down.
+    private func shortLease(_ load: LoadObservation) -> String? {
+        guard load.isForeign, load.heldAcross != nil, record.plan.nodes == 1 else { return nil }
+        for (kill, restart) in zip(record.faults, record.faults.dropFirst()) {
+            guard kill.form?.killedNode != nil, restart.form?.isRestart == true else { continue }
+            // The server needs some time to start.
+            if restart.afterNanoseconds >= kill.afterNanoseconds + record.plan.workload.leaseNanoseconds / 10 * 9 {
+                return "the lease ended while the server was down; use a longer --lease"
             }
         }
         return nil

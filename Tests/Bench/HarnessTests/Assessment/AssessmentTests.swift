@@ -122,6 +122,15 @@ struct AssessmentTests {
         #expect(Set(record.availability.flatMap { $0.outages ?? [] }.compactMap(\.kind)) == ["put"])
     }
 
+    @Test("a lease that ends while the only server is down puts nothing at stake", arguments: [1, 10] as [UInt64])
+    func shortLease(seconds: UInt64) throws {
+        var seen = try ObservedTrial.observations(faults: ObservedTrial.crash)
+        seen.measured.plan.nodes = 1
+        seen.measured.plan.workload.leaseNanoseconds = .seconds(seconds)
+        seen.load?.heldAcross = [0]
+        #expect(seen.passes == (seconds == 10))
+    }
+
     @Test("a cut that leaked is a missed fault, and proves nothing")
     func leak() throws {
         var seen = try ObservedTrial.observations(faults: ["1s partition 0|rest", "2s heal"])

@@ -77,6 +77,21 @@ struct StakedLockTests {
         #expect(server.overlaps == (forgets ? 1 : 0) && heldAcross == [3])
     }
 
+    @Test("a lease that ends during a later fault hasn't tested the earlier one")
+    func laterFault() throws {
+        let server = Server()
+        let stakes = StakedLocks(try RecordExamples.plan(), server.requests)
+        for (fault, time) in [(0, UInt64(0)), (2, .seconds(5))] {
+            server.run(until: time)
+            stakes.place(before: fault, at: time)
+            server.run(until: time + .milliseconds(2))
+            stakes.noteStrike()
+        }
+        server.isUp = false
+        server.run(until: .seconds(11))
+        #expect(stakes.heldAcross == [2])
+    }
+
     @Test("a server that stays down has been tested only once the lease is over")
     func down() throws {
         #expect(try run(seconds: 2) { $0.isUp = false }.heldAcross == [])
