@@ -8,6 +8,8 @@ final class ClientEvidence: Sendable {
     /// The attempts of transactions that write, and those that have committed.
     let writers = Atomic(0)
     let committedWriters = Atomic(0)
+    /// When the latest of those has committed.
+    let lastCommit = Atomic<UInt64>(0)
     /// The requests of the load that have timed out, and that an adapter hasn't answered since.
     let unanswered = Atomic(0)
     private let longestLists = Mutex<[Int64: [Int64]]>([:])

@@ -59,6 +59,12 @@ extension DescribedServers {
     private func blindSpot(in record: TrialRecord) -> String? {
         do { try check() } catch { return "\(error)".replacing(/\n\s*/, with: "; ") }
         if growth(\.writers) > 0, growth(\.committedWriters) == 0 { return "no transaction that writes has committed" }
+        // Transactions that only read keep their kind of operation in service.
+        if growth(\.writers) > 0, let last = record.faults.last, let time = last.happenedAfterNanoseconds,
+            let start = readings.value.first?.time, evidence.lastCommit.load(ordering: .relaxed) < start + time
+        {
+            return "no transaction that writes has committed after '\(last.fault)'"
+        }
         let count = evidence.unanswered.load(ordering: .relaxed)
         guard count > 0, record.plan.faults.isEmpty, !record.isInterrupted, let adapters = adapters.value else {
             return nil
