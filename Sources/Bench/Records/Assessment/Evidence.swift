@@ -43,7 +43,8 @@ struct Evidence {
         guard !record.isInterrupted, let kind = block.awaitedKinds.first, let last = record.faults.last else {
             return nil
         }
-        return "no \(kind) succeeded after '\(last.fault)'"
+        let isUnserved = ServiceAfterFaults(block, record)?.unservedKinds.contains(kind) == true
+        return "no \(kind) succeeded \(isUnserved ? "" : "at the end, ")after '\(last.fault)'"
     }
 
     /// A server that forgets its locks shows that only if one is held when the fault strikes.
@@ -117,8 +118,13 @@ extension Observations {
     ///
     /// Some of our algorithms stay down by design, as in a retry storm. Their trial is invalid, and keeps its verdict.
     package var awaitedKinds: [String] {
-        guard let load, load.isForeign, !load.isShortOfNodes, faults.last?.form?.isEnding == true else { return [] }
-        let unserved = ServiceAfterFaults(self, draft)?.unservedKinds ?? []
+        guard let load, load.isForeign, !faults.isEmpty, let service = ServiceAfterFaults(self, draft) else {
+            return []
+        }
+        let haveEnded = !load.isShortOfNodes && faults.last?.form?.isEnding == true
+        // A product may be meant to stay down without its nodes. A user's own system must show that it serves.
+        let isUsersOwn = measured.plan.systemFile != nil && measured.plan.subject.startsNodes
+        let unserved = isUsersOwn ? service.kindsInOutage : haveEnded ? service.unservedKinds : []
         return unserved.filter { !load.servedInOvertime.contains($0) }
     }
 

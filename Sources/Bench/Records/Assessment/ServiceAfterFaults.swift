@@ -86,6 +86,14 @@ struct ServiceAfterFaults {
         record.operations.map(\.kind).filter { kind in !service.contains { $0.kind == kind && isServed($0) } }
     }
 
+    /// The same, with the kinds that ended the window in an outage and weren't served in the drain either.
+    var kindsInOutage: [String] {
+        let back = service.filter { own in
+            isServed(own) && (finalOutage(of: own) == nil || own.lastNanoseconds ?? 0 > record.windowNanoseconds)
+        }
+        return record.operations.map(\.kind).filter { kind in !back.contains { $0.kind == kind } }
+    }
+
     /// Says which kind of operation didn't come back for good; nil if all did, for the clients of some side.
     var failure: String? {
         for kind in record.operations.map(\.kind) {

@@ -131,6 +131,16 @@ struct AssessmentTests {
         #expect(seen.passes == (seconds == 10))
     }
 
+    @Test("a user's system that stays dead after a kill has no verdict")
+    func dead() throws {
+        var seen = try ObservedTrial.observations(faults: ["1s kill 0"]) {
+            $1 < 1_020 ? .answered : .failed(.unreachable)
+        }
+        seen.measured.plan.systemFile = "mine.yaml"
+        seen.load?.isShortOfNodes = true
+        #expect(seen.assessed.verdict.isUnknown)
+    }
+
     @Test("a cut that leaked is a missed fault, and proves nothing")
     func leak() throws {
         var seen = try ObservedTrial.observations(faults: ["1s partition 0|rest", "2s heal"])
