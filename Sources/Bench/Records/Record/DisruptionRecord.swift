@@ -93,8 +93,12 @@ extension TrialRecord {
     /// The longest time in which some operations weren't served, if it is clearly longer than any in which none was.
     package var partialOutage: OutageRecord? {
         let whole = longestSilence?.nanoseconds ?? 0
-        return partialOutages.filter { $0.nanoseconds > whole + max(whole / 4, OutageRecord.noteworthyNanoseconds) }
-            .max { $0.nanoseconds < $1.nanoseconds }
+        // Both are compared within the window, where the other one ends. A drill may outlast the window.
+        let end = plan.faults.isEmpty || plan.subject.sharesServers ? .max : windowNanoseconds
+        return partialOutages.filter {
+            $0.nanoseconds(from: 0, to: end) > whole + max(whole / 4, OutageRecord.noteworthyNanoseconds)
+        }
+        .max { $0.nanoseconds < $1.nanoseconds }
     }
 
     /// Whether no answers show that the last failures on running servers have ended.

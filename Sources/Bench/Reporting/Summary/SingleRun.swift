@@ -54,7 +54,7 @@ struct SingleRun {
     /// Names the kind of operation that had the longest outage, if others were served in it.
     private var kindOfOutage: String? {
         let outages = (record.sides.first ?? []).flatMap { $0.outages ?? [] }
-        guard !record.endsWithoutService, let kind = outages.max(by: { $0.nanoseconds < $1.nanoseconds })?.kind else {
+        guard let kind = outages.max(by: { $0.nanoseconds < $1.nanoseconds })?.kind else {
             return nil
         }
         return "In that time no \(kind) succeeded, but some other operations did."
