@@ -49,9 +49,9 @@ final class ConsulServers: ServerGroup {
             // A token for the load needn't have the right to read the agent.
             client.request("GET", "/v1/agent/self", expecting: [200, 403], call) { answer in
                 let agent = ConsulAgent(answer.body)
-                if let agent, let peer = agent.peer { self.knownPeers.value[peer] = (member, agent.name) }
+                if let agent, let peer = agent.peer { self.knownPeers.update { $0[peer] = (member, agent.name) } }
                 if self.isShared, let limits = try? JSONDecoder().decode(Limits.self, from: Data(answer.body.array)) {
-                    self.connectionLimits.value[member] = max(0, limits.settings.connections)
+                    self.connectionLimits.update { $0[member] = max(0, limits.settings.connections) }
                 }
                 call.answer(
                     MemberStatus(

@@ -64,6 +64,6 @@ final class Transcript: Sendable {
     var request: String { latest.value.request }
     var answer: String? { latest.value.answer }
 
-    func sent(_ request: String, to node: Int) { latest.value = (node, request, nil) }
-    func received(_ answer: String) { latest.value.answer = answer }
+    func sent(_ request: String, to node: Int) { latest.set((node, request, nil)) }
+    func received(_ answer: String) { latest.update { $0.answer = answer } }
 }

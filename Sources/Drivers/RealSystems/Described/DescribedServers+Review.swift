@@ -21,12 +21,12 @@ extension DescribedServers {
     private static let busyShare = 0.9
 
     func noteWindowEdge() {
-        readings.value.append(
-            Reading(
-                adapters: adapters.value?.processorNanoseconds ?? [],
-                network: (nodes ?? adapters.value?.network)?.processorNanoseconds ?? 0,
-                writers: UInt64(evidence.writers.load(ordering: .relaxed)),
-                committedWriters: UInt64(evidence.committedWriters.load(ordering: .relaxed))))
+        let reading = Reading(
+            adapters: adapters.value?.processorNanoseconds ?? [],
+            network: (nodes ?? adapters.value?.network)?.processorNanoseconds ?? 0,
+            writers: UInt64(evidence.writers.load(ordering: .relaxed)),
+            committedWriters: UInt64(evidence.committedWriters.load(ordering: .relaxed)))
+        readings.update { $0.append(reading) }
     }
 
     /// The growth of a count within the windows.

@@ -100,14 +100,14 @@ extension DescribedServers {
         let said = (leader.field.map(field) ?? answer.text)?.trimmed
         let named = said.flatMap { node(named: $0, by: member, leader, layout) }
         if named == nil {
-            leaderless.value =
+            leaderless.set(
                 "node \(member) answered '\(shown)'"
-                + (said == nil ? ", which has no field \(leader.field?.description ?? "")" : "")
+                    + (said == nil ? ", which has no field \(leader.field?.description ?? "")" : ""))
         }
         let term = leader.term.flatMap(field).flatMap { UInt64($0) }
         if named == member, let path = leader.term {
-            termless.value =
-                term == nil ? "term: is \(path), but the leader's answer has no such whole number: '\(shown)'" : nil
+            termless.set(
+                term == nil ? "term: is \(path), but the leader's answer has no such whole number: '\(shown)'" : nil)
         }
         return MemberStatus(identity: "\(member)", leader: named.map { "\($0)" }, epoch: term ?? 0)
     }

@@ -76,7 +76,7 @@ final class DescribedServers: ServerGroup {
 
     func leave() {
         lent?.servers.leave()
-        adapters.value = nil
+        adapters.set(nil)
     }
 
     /// The part of a key after the load's prefix.
@@ -112,7 +112,7 @@ final class DescribedServers: ServerGroup {
         while true {
             try check()
             var attempts = selfTest.value
-            defer { selfTest.value = attempts }
+            defer { selfTest.set(attempts) }
             do {
                 return try SelfTest.run(on: self, control, &attempts)
             } catch {
@@ -131,7 +131,7 @@ final class DescribedServers: ServerGroup {
                 .merging(system.environment(ofClientOf: node, among: endpoints)) { $1 }
         }
         let started = try Adapters(command, in: system.file.folder, environments: environments, request)
-        adapters.value = started
+        adapters.set(started)
         let patience = Patience(nanoseconds: system.file.startNanoseconds) { [request] in request.isCancelled }
         while let silent = endpoints.indices.first(where: { !started.network.isReady($0) }) {
             try check()

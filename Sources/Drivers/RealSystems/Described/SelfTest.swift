@@ -118,7 +118,7 @@ struct SelfTest {
     private func findDeputies(writing value: Bytes) {
         for node in servers.endpoints.indices where node != home {
             _ = ask(Request(.put, name, value: value), at: node, within: .seconds(1))
-            servers.deputies.value[node] = transcript.answer == nil ? home : nil
+            servers.deputies.update { $0[node] = transcript.answer == nil ? home : nil }
         }
     }
 

@@ -29,7 +29,7 @@ final class EtcdConnection: GRPCConnection {
             guard status.code == 0, let token = response.flatMap(ProtobufMessage.init)?.bytes(2).text else {
                 return end(.notDone(.rejected, "it refuses the login: \(Self.failure(status).text)"))
             }
-            servers.token.value = token
+            servers.token.set(token)
             logIn(token)
         }
         start(stream, method: "/etcdserverpb.Auth/Authenticate", request.bytes)
@@ -82,7 +82,7 @@ final class EtcdConnection: GRPCConnection {
         let hasExpired = status.code == 16 || failure.text.contains("revision of auth store is old")
         guard hasExpired || noteLearner(status) else { return refuse(work, failure) }
         // The next connection logs in again, or goes to another member.
-        if hasExpired { servers.token.value = nil }
+        if hasExpired { servers.token.set(nil) }
         refuse(work, .notDone(.unreachable, failure.text))
         close()
     }
@@ -90,7 +90,7 @@ final class EtcdConnection: GRPCConnection {
     /// Returns whether the member has refused a call because it is a learner, and tells the servers if so.
     private func noteLearner(_ status: GRPCStream.Status) -> Bool {
         guard status.message.contains("rpc not supported for learner") else { return false }
-        servers.learners.value.insert(server)
+        servers.learners.update { $0.insert(server) }
         return true
     }
 

@@ -5,7 +5,7 @@ import Records
 
 extension Etcd {
     func admit(_ demand: Demand?, to servers: EtcdServers, _ control: Control) {
-        servers.statedFreeBytes.value = freeMebibytes == 0 ? nil : freeMebibytes << 20
+        servers.statedFreeBytes.set(freeMebibytes == 0 ? nil : freeMebibytes << 20)
     }
 
     func footprint(of demand: Demand) -> Footprint {

@@ -31,7 +31,7 @@ extension EtcdServers {
         if hidden != nil { notes.add("the free quota isn't shown, and was given by free-mib") }
         let free = all.compactMap { $0.freeBytes ?? $0.quotaBytes }.min() ?? .max
         allowance.allow(free / 2 / writers, inAll: statedFreeBytes.value.map { $0 / 2 / writers } ?? .max)
-        spaces.value = all
+        spaces.set(all)
     }
 
     private func status(of member: Int, within limit: UInt64, _ control: Control) throws -> EtcdSpace {

@@ -143,7 +143,7 @@ final class MessageNetwork: LinkKeeper, @unchecked Sendable {  // confined to th
 
     /// Ends a process's part in the network because it has broken the protocol.
     func expel(_ member: Int, because reason: String) {
-        if trouble.value == nil { trouble.value = (member, reason) }
+        trouble.update { $0 = $0 ?? (member, reason) }
         loop.perform { [self] in if nodes.indices.contains(member), let port = nodes[member] { close(port) } }
     }
 

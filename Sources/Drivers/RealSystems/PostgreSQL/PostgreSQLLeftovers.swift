@@ -60,12 +60,12 @@ extension PostgreSQLServers: SharedServers {
                 let answers = try run(query, on: server, control)
                 return answers.first == "f" && seen.insert(answers).inserted
             } catch {
-                unreached.value[server] = "\(error)"
+                unreached.update { $0[server] = "\(error)" }
                 return false
             }
         }
         guard !servers.isEmpty else {
-            defer { unreached.value = [:] }
+            defer { unreached.set([:]) }
             throw DeploymentError(omission ?? "all servers are standbys; give the primary's address")
         }
         return servers

@@ -40,7 +40,7 @@ extension RedisNodes: SharedServers {
 
     func danger(_ control: Control) -> String? { rooms.value.compactMap { $0.room.danger() }.first }
 
-    func leave() { rooms.value = [] }
+    func leave() { rooms.set([]) }
 
     var mayFailOverUnfollowed: Bool { topology.value.mode == .single && endpoints.count > 1 }
 
@@ -50,7 +50,7 @@ extension RedisNodes: SharedServers {
 
     func beat(_ number: Int, _ control: Control) throws {
         let outcomes = perform(.put(key: heartbeat, value: Bytes("\(number)")), control)
-        try heartbeatHolders.value.note(outcomes) { $0.isUnknown }
+        try heartbeatHolders.update { holders in try holders.note(outcomes) { $0.isUnknown } }
     }
 
     func removeHeartbeat(_ control: Control) throws {

@@ -55,7 +55,7 @@ extension RedisNodes {
         // Only the Sentinel that leads a failover shows it. It looks at the promoted replica once a second, and then
         // tells the others.
         Pause.milliseconds(2_500)
-        hasAwaitedSentinels.value = true
+        hasAwaitedSentinels.set(true)
         return try agreement(control)
     }
 
@@ -63,13 +63,13 @@ extension RedisNodes {
     private func notingFailover(_ change: () throws -> Void) rethrows {
         let former = Set(holders.map(\.endpoint.address))
         try change()
-        if !former.isSubset(of: holders.map(\.endpoint.address)) { hasFailedOver.value = true }
+        if !former.isSubset(of: holders.map(\.endpoint.address)) { hasFailedOver.set(true) }
     }
 
     func redirectClients(_ control: Control) {
         guard topology.value.mode == .sentinel, let view = try? agreement(control) else { return }
-        notingFailover { topology.value.map = view.map }
-        finalPrimary.value = view.primary
+        notingFailover { topology.update { $0.map = view.map } }
+        finalPrimary.set(view.primary)
         isRedirected.store(true, ordering: .releasing)
     }
 
@@ -78,7 +78,7 @@ extension RedisNodes {
         guard !topology.value.guides.isEmpty else { return }
         guard topology.value.mode == .sentinel else { return try notingFailover { try askForPrimaries(control) } }
         let view = try settledView(control)
-        notingFailover { topology.value.map = view.map }
+        notingFailover { topology.update { $0.map = view.map } }
         if hasFailedOver.value { try remove(ownPrefix, control) }
         if let doubt = view.doubt { throw DeploymentError(doubt) }
     }

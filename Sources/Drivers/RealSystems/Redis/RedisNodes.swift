@@ -81,7 +81,7 @@ final class RedisNodes: ServerGroup {
         let node = RedisNode(
             server: endpoints.firstIndex { $0.address == address } ?? 0,
             endpoint: Endpoint(address: address, host: name, tls: source.tls))
-        named.value["\(name) \(port)"] = node
+        named.update { $0["\(name) \(port)"] = node }
         return node
     }
 
@@ -175,7 +175,7 @@ final class RedisNodes: ServerGroup {
             try state.check(plan, allowsEviction: allowsEviction)
             guard let keys = roomKeys(on: place) else { continue }
             let room = try RedisRoom(state, plan, allowsEviction: allowsEviction, keys: keys, ask: ask)
-            rooms.value.append(WatchedRoom(room: room))
+            rooms.update { $0.append(WatchedRoom(room: room)) }
         }
     }
 
@@ -191,14 +191,14 @@ final class RedisNodes: ServerGroup {
     func join(_ control: Control) throws {
         try locate(control)
         let states = try states(control)
-        hasReplicas.value = states.contains { $0.facts["connected_slaves"] != "0" }
+        hasReplicas.set(states.contains { $0.facts["connected_slaves"] != "0" })
         guard !plan.connect.isEmpty else { return }
         notes.add("mode \(topology.value.mode.rawValue)")
         // The processes of servers that the trial has started are watched, and a fault may restart them.
         for (node, state) in zip(holders, states) where plan.subject.sharesServers {
-            runs.value[node.endpoint.address] = state.facts["run_id"]
+            runs.update { $0[node.endpoint.address] = state.facts["run_id"] }
         }
-        evictionsBefore.value = states.compactMap(\.evictedKeys).reduce(0, &+)
+        evictionsBefore.set(states.compactMap(\.evictedKeys).reduce(0, &+))
     }
 
     /// Finds the primaries.
@@ -208,7 +208,7 @@ final class RedisNodes: ServerGroup {
         var found = topology.value
         if !plan.connect.isEmpty { try recognise(&found, takesIndependent: takesIndependent, control) }
         if found.mode == .cluster { found.guides = endpoints.indices.map(node) }
-        topology.value = found
+        topology.set(found)
         if !found.guides.isEmpty { try askForPrimaries(control) }
     }
 
@@ -220,7 +220,7 @@ final class RedisNodes: ServerGroup {
                 self.askForMap(found, self.route(seat, toGuides: [found.guides[place]]), call, then: call.answer)
             }
         }
-        topology.value.map = map
+        topology.update { $0.map = map }
     }
 
     /// Finds out what running servers are.

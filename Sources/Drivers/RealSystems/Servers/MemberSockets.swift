@@ -98,7 +98,7 @@ struct MemberSockets {
                 recv(netlink, bytes.baseAddress, bytes.count, Int32(MSG_DONTWAIT)) >= inodeOffset + 4,
                 bytes.load(fromByteOffset: 4, as: UInt16.self) == type
             else { return nil }
-            hasDiagnosis.value = true
+            hasDiagnosis.set(true)
             return bytes.load(fromByteOffset: inodeOffset, as: UInt32.self)
         }
     }

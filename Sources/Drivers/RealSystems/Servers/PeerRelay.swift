@@ -87,7 +87,7 @@ final class PeerRelay: LinkKeeper, @unchecked Sendable {  // confined to the loo
             let port = UInt16(bigEndian: target.sin_port)
             if portOwners[port] == nil { portOwners.updateValue(owners.listener(at: target), forKey: port) }
             guard case let other?? = portOwners[port], other != member else { return }
-            if links.isImpaired(between: member, other) { bypass.value = (member, other) }
+            if links.isImpaired(between: member, other) { bypass.set((member, other)) }
         }
     }
 
@@ -124,7 +124,7 @@ final class PeerRelay: LinkKeeper, @unchecked Sendable {  // confined to the loo
                     Glibc.close(socket)
                     continue
                 }
-                if sender != member, sender >= 0 { hasLinkedMembers.value = true }
+                if sender != member, sender >= 0 { hasLinkedMembers.set(true) }
                 let pipe = try? join(socket, of: sender, to: member, at: port)
                 pipe?.awaitsAddress = use == .announcing
             }
@@ -220,7 +220,7 @@ final class PeerRelay: LinkKeeper, @unchecked Sendable {  // confined to the loo
                 guard count >= 0, let sender = ports.firstIndex(of: UInt16(bigEndian: source.sin_port)),
                     !links.isCut(from: sender, to: member)
                 else { return }
-                hasLinkedMembers.value = true
+                hasLinkedMembers.set(true)
                 let datagram = Array(bytes[..<count])
                 loop.alarms.set(at: MonotonicClock.now() + links.lag(from: sender, to: member).nanoseconds) { _ in
                     _ = SocketAddress(host: Layout.host, port: ports[member]).withSockaddr {

@@ -38,7 +38,7 @@ final class RankMember: RankService {
         switch try message.value(as: Command.self) {
         case .ports: return RankMessage(ports.all[0])
         case .start(let layout):
-            cluster.value = try start(layout, ports)
+            cluster.set(try start(layout, ports))
             Thread.detachNewThread { self.watch() }
         case .fault(let text): try cluster.value?.apply(try Fault(parsing: text))
         case .usage: return RankMessage(cluster.value?.usage() ?? [])
@@ -56,5 +56,5 @@ final class RankMember: RankService {
         }
     }
 
-    func close() { lock.withLock { cluster.value = nil } }
+    func close() { lock.withLock { cluster.set(nil) } }
 }

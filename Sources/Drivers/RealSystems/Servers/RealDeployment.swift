@@ -334,7 +334,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
     func stop(withinNanoseconds limit: UInt64) {
         servers.leave()
         guard let running = cluster.value else { return }
-        cluster.value = nil
+        cluster.set(nil)
         if staysUp, running.incidents().isEmpty {
             request.kept?.keep(running, as: Self.key(request.plan))
         }

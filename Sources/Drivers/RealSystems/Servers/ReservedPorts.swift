@@ -23,6 +23,6 @@ final class ReservedPorts: Sendable {
     /// Frees the ports, for a server that may not set `SO_REUSEADDR`.
     func release() {
         for socket in sockets.value { close(socket) }
-        sockets.value = []
+        sockets.set([])
     }
 }

@@ -18,7 +18,7 @@ final class SpreadCluster: MemberProcesses {
         self.ranks = ranks
         news = ranks.hosts.map { _ in Guarded([]) }
         services = try news.enumerated().map { member, latest in
-            try ranks.open(member) { latest.value = (try? $0.value()) ?? latest.value }
+            try ranks.open(member) { news in latest.update { $0 = (try? news.value()) ?? $0 } }
         }
         let ports: [[UInt16]] = try services.map { try $0.ask(RankMessage(RankMember.Command.ports)).wait().value() }
         var layout = Layout(request.plan, hosts: ranks.hosts, ports: ports)

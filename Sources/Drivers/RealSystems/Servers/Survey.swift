@@ -26,7 +26,7 @@ final class Survey: Sendable {
     func ask<Value: Sendable>(
         _ servers: [Int], _ body: @escaping @Sendable (_ server: Int, Seat, Call<Value>) -> Void
     ) -> [Result<Value, Failure>] {
-        defer { limit.value = .seconds(2) }
+        defer { limit.set(.seconds(2)) }
         return servers.isEmpty ? [] : control.askEach(servers, within: limit.value, body)
     }
 
