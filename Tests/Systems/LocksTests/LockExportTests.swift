@@ -10,10 +10,10 @@ struct LockExportTests {
     private struct Run {
         var judge: LockJudge
 
-        init(_ exclusion: LockPromise.Exclusion) throws {
+        init(_ exclusion: LockPromise.Exclusion, isFenced: Bool = false) throws {
             judge = LockJudge(
                 options: WorkloadOptions(mix: try OperationMix(parsing: "acquire=1")),
-                promise: LockPromise(exclusion: exclusion, order: .any, isFenced: false))
+                promise: LockPromise(exclusion: exclusion, order: .any, isFenced: isFenced))
         }
 
         /// Records a hold with a lease of 30 ms. Times are milliseconds.
@@ -31,7 +31,7 @@ struct LockExportTests {
         /// Whether the judge finds a violation, and whether a check of its export does.
         func violations() throws -> [Bool] {
             var chunks: ArraySlice<[UInt8]> = []
-            judge.jepsenHistory().write { chunks.append($0) }
+            try judge.jepsenHistory().write { chunks.append($0) }
             let history = try HistoryReader(model: .mutex).read { chunks.popFirst() ?? [] }
             let verdict = judge.verdicts(budgetNanoseconds: .seconds(60))[0].verdict
             return [verdict.isViolated, LinearizabilityChecker.check(history: history.operations).isViolated]
@@ -51,6 +51,16 @@ struct LockExportTests {
         var run = try Run(.withinLeases)
         run.hold(0, from: 10, to: 20)
         run.hold(1, from: 15, to: 15)
+        #expect(try run.violations() == [true, true])
+    }
+
+    @Test("a history is refused if only its tokens are wrong, which the file can't show")
+    func repeatedToken() throws {
+        var run = try Run(.withinLeases, isFenced: true)
+        run.hold(0, from: 10, to: 20)
+        run.hold(1, from: 22, to: 30)
+        #expect(throws: JepsenHistory.TooLarge.self) { try run.judge.jepsenHistory() }
+        run.hold(2, from: 25, to: 28)
         #expect(try run.violations() == [true, true])
     }
 

@@ -10,7 +10,12 @@ extension LockJudge: ExportingJudge {
     /// mutex has no tokens and no order of arrival.
     ///
     /// A release that was denied within the lease has failed, and its hold lasts until the lease ends.
-    package func jepsenHistory() -> JepsenHistory {
+    package func jepsenHistory() throws(JepsenHistory.TooLarge) -> JepsenHistory {
+        let judged = verdicts(budgetNanoseconds: .seconds(60))
+        if !judged[0].verdict.isViolated, let hidden = judged.first(where: \.verdict.isViolated) {
+            throw .init(
+                "Jepsen's mutex has no tokens and no order, so the file would hide that \(hidden.property) broke")
+        }
         let holds = certainHolds.sorted { ($0.lock, $0.granted, $0.released) < ($1.lock, $1.granted, $1.released) }
         let denied = Dictionary(grouping: denials.denials) { $0.hold.granted }
         var operations: [JepsenHistory.Operation] = []
