@@ -16,6 +16,8 @@ final class HostedRedlock {
     private var lastCall: UInt64 = 0
     /// When the client's one timer is due.
     private var due: UInt64?
+    /// The lease of the latest acquisition.
+    private var leaseNanoseconds: UInt64 = 0
 
     init(_ client: RedlockClient, on servers: [RedisClient], _ seat: Seat, seed: UInt64) {
         (self.client, self.servers, hub) = (client, servers, seat.hub)
@@ -58,17 +60,31 @@ final class HostedRedlock {
     private func send(_ request: RedisLockRequest, _ id: RequestID, to server: NodeID) {
         let key: Bytes
         switch request {
-        case .set(let name, _, _), .release(let name, _), .extend(let name, _, _): key = name
+        case .set(let name, _, let milliseconds):
+            key = name
+            leaseNanoseconds = .milliseconds(UInt64(milliseconds))
+        case .release(let name, _), .extend(let name, _, _): key = name
         default: preconditionFailure("the client sends nothing else")
         }
         let work = hub.background { [self] failure in
             guard failure.error != .malformedAnswer else { return step(.response(Self.misfit, to: id, from: server)) }
+            if case .release = request, failure.isUnknown || failure.isPassing { repeatRelease(request, of: key) }
             guard !failure.isUnknown else { return step(.disconnected(server)) }
             step(.response(.refused(failure.isPassing ? .noLeader : .rejected(failure.text)), to: id, from: server))
         }
         servers[Int(server.rawValue)].send(key, work, { request.encode(into: &$0) }) { [self] answer in
             work.finish()
             step(.response(RedisLockResponse(answer) ?? Self.misfit, to: id, from: server), from: work.destination)
+        }
+    }
+
+    /// Frees a lock whose release was lost, or else its key would block the others until the lease ends.
+    ///
+    /// Independent servers need no such care, since a majority grants the lock without the one that has kept it.
+    private func repeatRelease(_ request: RedisLockRequest, of key: Bytes) {
+        guard servers.count == 1 else { return }
+        hub.insist(until: MonotonicClock.now() + leaseNanoseconds) { [self] work in
+            servers[0].send(key, work, { request.encode(into: &$0) }) { _ in work.finish() }
         }
     }
 }

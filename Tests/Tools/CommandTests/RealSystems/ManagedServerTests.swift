@@ -38,6 +38,15 @@ struct ManagedServerTests {
         #expect(answers.contains("NOAUTH") && !answers.contains("PONG"))
     }
 
+    @Test("a lock whose release was lost in a crash of Redis is freed before its lease ends")
+    func lostRelease() async throws {
+        // The paused server takes the releases, and dies without having read them.
+        let faults = "--fault '1s pause 0' --fault '1200ms kill 0' --fault '1300ms restart 0'"
+        try await RealRun.showing(
+            "redis-server-lock --durability synced --clients 4 --key-count 1 --hold 20ms --lease 10m \(faults)",
+            seconds: 3)
+    }
+
     @Test("etcd works with mutual TLS on loopback, also through the relay", .enabled(if: Tier.isAll))
     func mutualTLS() async throws {
         let line =
