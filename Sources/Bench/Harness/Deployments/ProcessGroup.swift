@@ -83,7 +83,7 @@ package final class ProcessGroup {
     }
 
     /// Whether every process has ended.
-    private var isEmpty: Bool {
+    package var isEmpty: Bool {
         var status: Int32 = 0
         if keeperStatus == nil, waitpid(keeper, &status, WNOHANG) != 0 { keeperStatus = status }
         return keeperStatus != nil

@@ -95,20 +95,31 @@ final class ManagedCluster: MemberProcesses {
     }
 
     deinit {
-        let stopping = members.with { all in
-            all.flatMap { member in
-                member.groups.filter { group in
-                    guard let leader = group.leader, let signal = member.launch?.stopSignal else { return false }
-                    return Glibc.kill(leader, signal) == 0
-                }
-            }
-        }
-        let patience = Patience(nanoseconds: .seconds(2))
-        while !patience.isOver, members.with({ _ in stopping.contains { $0.status == nil } }) { Pause.milliseconds(5) }
+        letMembersEnd()
         for member in layout.members { kill(member) }
         filter?.stop()
         links?.stop()
         FileTree.remove(folder)
+    }
+
+    /// Gives the members a moment to end by themselves. One that is killed may leave shared memory behind.
+    private func letMembersEnd() {
+        let patience = Patience(nanoseconds: .seconds(isUsersOwn ? 1 : 2))
+        var stopping: [ProcessGroup] = []
+        members.with { all in
+            for member in all {
+                for group in member.groups {
+                    if member.launch?.place != nil {
+                        group.send(SIGTERM)
+                        stopping.append(group)
+                    } else if let leader = group.leader, let signal = member.launch?.stopSignal {
+                        Glibc.kill(leader, signal)
+                        stopping.append(group)
+                    }
+                }
+            }
+        }
+        while !patience.isOver, members.with({ _ in !stopping.allSatisfy(\.isEmpty) }) { Pause.milliseconds(5) }
     }
 
     private func install(_ launch: Launch, of member: Int) throws {

@@ -30,6 +30,16 @@ struct FaultEvidenceTests {
         #expect(!run.result.output.contains("Correct"), "\(run.result.testDescription)")
     }
 
+    @Test("a node's processes are asked to end before they are killed")
+    func lastWish() async throws {
+        try await TemporaryFolder.with { folder in
+            let mark = folder.appendingPathComponent("asked").path
+            let start = "(trap ': > \(mark); exit' TERM; sleep 600 & wait) & exec \(Self.server)"
+            let run = try await OwnSystem.run(file(start: start), "--clients 2 --warm-up 0s --duration 200ms")
+            #expect(FileManager.default.fileExists(atPath: mark), "\(run.result.testDescription)")
+        }
+    }
+
     @Test("a fault that leaves another program's server at the node's port is missed", arguments: ["kill", "pause"])
     func attached(fault: String) async throws {
         try await TemporaryFolder.with { folder in
