@@ -20,6 +20,8 @@ final class PeerRelay: LinkKeeper, @unchecked Sendable {  // confined to the loo
         let members: [Int]
         /// Whether the sender's first bytes are still to come, and name its address.
         var awaitsAddress = false
+        /// Whether the link has been cut since the sender connected. On a network, its handshake would still go on.
+        var isHeldFromStart = false
 
         init(channels: [Channel], members: [Int]) { (self.channels, self.members) = (channels, members) }
     }
@@ -144,6 +146,7 @@ final class PeerRelay: LinkKeeper, @unchecked Sendable {  // confined to the loo
 
     private func join(_ socket: Int32, of sender: Int, to member: Int, at port: UInt16) throws -> Pipe {
         let pipe = Pipe(channels: [try Channel(fd: socket, loop: loop)], members: [sender, member])
+        pipe.isHeldFromStart = links.isCut(from: sender, to: member)
         pipes[ObjectIdentifier(pipe)] = pipe
         slow(pipe)
         connect(pipe, to: port, until: MonotonicClock.now() + Self.connectNanoseconds)
@@ -178,6 +181,9 @@ final class PeerRelay: LinkKeeper, @unchecked Sendable {  // confined to the loo
     private func pump(_ pipe: Pipe) {
         guard pipe.channels.count == 2 else { return }
         guard pipe.channels.contains(where: \.isOpen) else { return close(pipe) }
+        // A sender that gives up during its handshake has sent nothing.
+        if pipe.isHeldFromStart, !pipe.channels[0].isOpen { return close(pipe) }
+        if !links.isCut(from: pipe.members[0], to: pipe.members[1]) { pipe.isHeldFromStart = false }
         for (side, other) in [(0, 1), (1, 0)] {
             let (source, target) = (pipe.channels[side], pipe.channels[other])
             if !links.isCut(from: pipe.members[side], to: pipe.members[other]) {
