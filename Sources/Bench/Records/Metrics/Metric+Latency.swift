@@ -77,7 +77,7 @@ extension Metric {
         case "avoided_after_ns": return row.record.extra("bad_server_avoided") == 0
         case "floor_multiple_p50": return row.operation.latency(atQuantile: 0.5)?.isLowerBound == true
         case "outage_p50_ns": return row.record.medianOutage?.isLowerBound == true
-        case "outage_max_ns": return row.record.longestOutage?.isLowerBound == true
+        case "outage_max_ns": return row.longestOutage?.isLowerBound == true
         case "recovery_ns": return row.record.recovery?.isUnended == true
         default: return false
         }

@@ -70,8 +70,9 @@ extension Metric {
         "outage_max_ns", .nanoseconds, .lower, .measured, aliases: ["outage"],
         "The longest time without service. On sockets it also counts if only some operations fail, or wait for 500 ms. "
             + "It is a lower bound if service wasn't back at the end, and empty if a fault was missed. Without faults it "
-            + "is 0 below 50 ms, and empty in the simulator."
-    ) { $0.ofTrial($0.record.longestOutage.map { Double($0.nanoseconds) }) }
+            + "is 0 below 50 ms, and empty in the simulator. The row of one kind has it only under faults. If a partition "
+            + "separates clients, it is that of the side with most nodes."
+    ) { $0.longestOutage.map { Double($0.nanoseconds) } }
 
     /// The cost of our own nodes' snapshots, in a window that was measured in one piece.
     static let snapshots: [Metric] = [

@@ -147,6 +147,9 @@ public struct MetricRow: Sendable {
         standsForTrial ? value() : nil
     }
 
+    /// The longest time without service for this row's operations.
+    var longestOutage: Outage? { standsForTrial ? record.longestOutage : record.longestOutage(of: operation.kind) }
+
     /// Divides a trial-wide count by the useful work in the window, which is the unit of throughput.
     package func perOperation(_ count: UInt64?) -> Double? {
         guard standsForTrial, let count, operation.usefulCount > 0 else { return nil }

@@ -95,10 +95,12 @@ extension TrialRecord {
         let whole = longestSilence?.nanoseconds ?? 0
         // Both are compared within the window, where the other one ends. A drill may outlast the window.
         let end = plan.faults.isEmpty || plan.subject.sharesServers ? .max : windowNanoseconds
-        return partialOutages.filter {
+        var longest = partialOutages.filter {
             $0.nanoseconds(from: 0, to: end) > whole + max(whole / 4, OutageRecord.noteworthyNanoseconds)
         }
         .max { $0.nanoseconds < $1.nanoseconds }
+        if let open = longest, open.end == .window { longest?.toNanoseconds = min(open.toNanoseconds, end) }
+        return longest
     }
 
     /// Whether no answers show that the last failures on running servers have ended.
@@ -130,6 +132,24 @@ extension TrialRecord {
         return Outage(
             nanoseconds: partialOutage?.nanoseconds ?? whole.nanoseconds, isUnended: whole.isUnended || isOpen,
             isLowerBound: partialOutage.map { $0.end == .idle } ?? whole.isLowerBound)
+    }
+
+    /// The longest time without service for one kind of operation. It is known only under faults, and not if only some
+    /// operations of a kind had the longest outage.
+    package func longestOutage(of kind: String) -> Outage? {
+        guard !plan.faults.isEmpty, partialOutage == nil else { return nil }
+        var own = self
+        own.disruptions = nil
+        for place in own.availability.indices {
+            own.availability[place].outages?.removeAll { $0.kind != nil && $0.kind != kind }
+        }
+        guard var outage = own.longestOutage else { return nil }
+        // The failure of another kind may leave the end of a short silence open.
+        let hasFailed = operations.contains { $0.kind == kind && $0.errorCount > 0 }
+        if !hasFailed, outage.nanoseconds < OutageRecord.noteworthyNanoseconds {
+            outage.isLowerBound = outage.isUnended
+        }
+        return outage
     }
 
     /// Whether the clients have noticed anything of a drill: an error, a change of leader or an unusual wait.

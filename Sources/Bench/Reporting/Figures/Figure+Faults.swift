@@ -12,11 +12,13 @@ extension Figure {
             blockedAccounts, blockedLocksMet,
         ] + ofRoutingFaults + ofFileFaults
 
-    static let outage = outages("no service for", "the longest time without service") { FirstFault($0)?.outage }
+    static let outage = outages("no service for", "the longest time without service") { record in
+        FirstFault(record).flatMap { $0.laterOutage == nil ? $0.worstOutage : $0.outage }
+    }
 
-    /// The longest outage after any of a trial's faults.
-    static let worstOutage = outages("no service for", "the longest time without service") { record in
-        FirstFault(record).flatMap { $0.laterOutage ?? $0.outage }
+    /// The longest outage after any of a trial's faults, for all operations or for some.
+    static let worstOutage = outages("no service for", "the longest time without service") {
+        FirstFault($0)?.worstOutage
     }.with { ($0.unendedWords, $0.shortNoun, $0.adjective) = ("no end of the outage was seen", "the outage", "long") }
 
     static let recovery = outages("recovers after", "the time from the last fault until goodput was back", \.recovery)

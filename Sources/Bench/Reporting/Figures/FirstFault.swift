@@ -72,6 +72,12 @@ struct FirstFault {
         return later.nanoseconds > least ? later : nil
     }
 
+    /// The longest outage after any fault, also one that hit only some operations.
+    var worstOutage: Outage? {
+        guard let whole = laterOutage ?? outage else { return nil }
+        return record.partialOutage == nil ? whole : record.longestOutage ?? whole
+    }
+
     /// Whether a further fault struck during ``outage``, and so may have prolonged it.
     var isOutageProlonged: Bool {
         guard let longest = sides.first?.flatMap({ $0.outages ?? [] }).max(by: { $0.nanoseconds < $1.nanoseconds }),

@@ -24,15 +24,20 @@ enum Disruptions {
             "At the start", records.flatMap { $0.disruptions?.absences ?? [] },
             ", so the figures are those of the other servers.")
             + told + (struck.count > most ? [more] : [])
-            + records.filter { $0.plan.subject.sharesServers || (records.count == 1 && !$0.faults.isEmpty) }.compactMap(
-                partialOutage
-            ).prefix(most)
+            + records.filter { tellsPartialOutage(of: $0, isAlone: records.count == 1) }.compactMap(partialOutage)
+            .prefix(most)
             + members("At the end", records.last?.disruptions?.losses ?? [], ".") + unnoticedDrill(in: records)
     }
 
     private static func members(_ topic: String, _ states: [String], _ ending: String) -> [Sentence] {
         states.isEmpty
             ? [] : [Sentence(topic: topic, text: Array(states.uniqued().prefix(most)).listed() + ending, tone: .doubt)]
+    }
+
+    /// The sentence on a fault's outage includes a partial one, unless the fault repeats.
+    private static func tellsPartialOutage(of record: TrialRecord, isAlone: Bool) -> Bool {
+        let isTold = FirstFault(record)?.outage != nil && record.plan.faults.contains { $0.origin == nil }
+        return !isTold && (record.plan.subject.sharesServers || (isAlone && !record.faults.isEmpty))
     }
 
     private static func partialOutage(of record: TrialRecord) -> Sentence? {

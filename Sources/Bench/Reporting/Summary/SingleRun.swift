@@ -51,8 +51,12 @@ struct SingleRun {
         return texts.compactMap(\.self).map { Sentence(text: $0) }
     }
 
-    /// Names the kind of operation that had the longest outage, if others were served in it.
+    /// Says which operations had the longest outage, if others were served in it.
     private var kindOfOutage: String? {
+        if let partial = record.partialOutage, FirstFault(record)?.outage != nil {
+            return "In that time some operations \(partial.hasFailures ? "kept failing" : "got no answer"), "
+                + "but others succeeded."
+        }
         let outages = (record.sides.first ?? []).flatMap { $0.outages ?? [] }
         guard let kind = outages.max(by: { $0.nanoseconds < $1.nanoseconds })?.kind else {
             return nil
