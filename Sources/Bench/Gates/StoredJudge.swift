@@ -65,10 +65,20 @@ struct StoredJudge {
         }
         let unit = metric.unit == .text || metric.unit == .number ? "" : " \(metric.unit.rawValue)"
         let middle = values.count > 1 && metric.unit != .text ? ", the median of \(values.count)" : ""
-        let what = "\(condition.leftSide) is \(ValueText.of(value))\(unit)\(middle)"
+        let isLowerBound = trials.records.contains { Self.isLowerBound(condition, in: $0) }
+        let what = "\(condition.leftSide) is \(isLowerBound ? "at least " : "")\(ValueText.of(value))\(unit)\(middle)"
         finding.value = ValueText.of(value)
         let objection = values.isEmpty || metric.name == "verdict" ? nil : Self.objection(to: trials)
         let isHarmless = Self.canOnlyWorsen(condition, in: trials)
+        if isLowerBound, case .number(let least) = value, trials.records.allSatisfy(Self.hasOnlyOutage),
+            case .success(let bound) = bound(condition, trials),
+            condition.holds(forAtLeast: least, against: bound) == false
+        {
+            finding.outcome = .failed
+            finding.bound = ValueText.of(bound)
+            finding.reason = "\(what), and service wasn't back by the window's end"
+            return finding
+        }
         if let objection, !isHarmless {
             finding.reason = "\(what), but \(objection)"
             return finding
@@ -79,7 +89,6 @@ struct StoredJudge {
             finding.bound = ValueText.of(bound)
             // A condition on a text must hold in every repetition.
             let judged: [Metric.Value] = metric.unit == .text ? values : [value]
-            let isLowerBound = trials.records.contains { Self.isLowerBound(condition, in: $0) }
             let held = judged.map { value -> Bool? in
                 if isLowerBound, case .number(let number) = value {
                     condition.holds(forAtLeast: number, against: bound)
@@ -88,7 +97,10 @@ struct StoredJudge {
                 }
             }
             guard !held.contains(nil) else {
-                finding.reason = "\(what), which '\(condition.text)' can't be evaluated for"
+                finding.reason =
+                    isLowerBound
+                    ? "\(what), and how much more isn't known; \(Self.advice(onLowerBoundOf: condition, trials))"
+                    : "\(what), which '\(condition.text)' can't be evaluated for"
                 return finding
             }
             finding.outcome = held.allSatisfy { $0 == true } ? .passed : .failed
@@ -128,6 +140,16 @@ struct StoredJudge {
             finding.outcome = .inconclusive
             finding.reason += ", but \(objection)"
         }
+    }
+
+    /// Whether a trial is invalid only because its service didn't come back. Its lower bounds hold all the same.
+    private static func hasOnlyOutage(_ record: TrialRecord) -> Bool {
+        record.endsWithoutService && record.doubts.isEmpty
+    }
+
+    private static func advice(onLowerBoundOf condition: Threshold, _ trials: CellTrials) -> String {
+        let hidesStall = trials.records.contains { condition.metric.hidesStall(in: .whole($0)) }
+        return hidesStall ? "a closed loop hides a stall, so give the trials a rate" : "some operations weren't served"
     }
 
     /// Whether a figure falls among operations that were never served.

@@ -46,6 +46,27 @@ struct StoredCheckTests {
         #expect(finding(report).bound != nil)
     }
 
+    @Test(
+        "an outage that outlasts the window fails a bound that it has passed, and leaves a higher one open",
+        arguments: [("outage < 500ms", GateOutcome.failed), ("outage < 5s", .inconclusive)])
+    func unendedOutage(condition: String, outcome: GateOutcome) throws {
+        let gate = try GateFixtures.stored(condition, trials: "{systems: raft, faults: [200ms kill 0]}")
+        let results = try GateFixtures.results(of: gate) { _ in
+            1_000_000
+        } change: { record in
+            let fault = record.plan.faults[0]
+            record.faults = [FaultRecord(fault: fault.text, afterNanoseconds: fault.afterNanoseconds)]
+            var period = AvailabilityRecord(
+                side: "all", since: fault.text, fromNanoseconds: 200_000_000, toNanoseconds: 1_000_000_000, clients: 1,
+                kinds: [], longestSilenceNanoseconds: 800_000_000, servedShare: 0)
+            period.outages = [OutageRecord(200_000_000..<1_000_000_000, end: .window, hasFailures: true)]
+            record.availability = [period]
+            record.validity.refuse(.errors, "the system never recovered")
+        }
+        let found = finding(try GateFixtures.report(on: gate, results))
+        #expect(found.outcome == outcome && found.reason.contains("is at least 800000000 ns"), "\(found)")
+    }
+
     @Test("a stored check uses the median of the repetitions, so that one slow trial doesn't fail it")
     func medians() throws {
         let gate = try GateFixtures.stored("latency_p99 <= baseline * 1.5")
