@@ -142,7 +142,7 @@ struct ValidityTests {
         }
         let dead = try afterFault(servedFor: 10)
         #expect(!dead.isValid)
-        let note = "errors: the system never recovered; nothing was answered in the last 1000 ms"
+        let note = "errors: the system didn't recover within the window; nothing was answered in the last 1000 ms"
         #expect(dead.notes.contains { $0.hasPrefix(note) })
         #expect(try afterFault(servedFor: 20).isValid)
     }

@@ -72,7 +72,7 @@ struct FaultSentenceTests {
         let (record, text) = try await run("raft --nodes 4 --rate 100 --duration 3s --fault '1s partition 0,1,c0|rest'")
         #expect(record.sides.map { $0[0].side } == ["other half", "named half"])
         #expect(text.contains("on the side of the rest") && !text.contains("most nodes"), "\(text)")
-        #expect(text.contains("never recovered"), "\(text)")
+        #expect(text.contains("didn't recover"), "\(text)")
     }
 
     @Test("the warm-up's search for a leader doesn't make the waits of an outage usual")

@@ -19,6 +19,8 @@ public struct DeploymentAbilities {
     package var findLeaders: (@Sendable () -> [SeenLeader])?
     /// The addresses under `--connect` that get the load, if some are left out, as those are that were down.
     package var presentAddresses: [String]?
+    /// Whether clients stay with a member that fails, because the promise holds only then.
+    package var pinsClients = false
 
     package init(
         surround: ((Surroundings?) -> Void)? = nil, snapshots: ((UInt64) -> [(span: Range<UInt64>, bytes: Int)])? = nil,

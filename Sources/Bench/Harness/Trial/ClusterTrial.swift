@@ -260,12 +260,15 @@ extension ClusterTrial {
     }
 
     private func readFinalState() -> LoadStatus {
-        let served = load.goOn(untilServed: seen.awaitedKinds, environment.interruption)
+        seen.load?.pinsClients = deployment.abilities.pinsClients
+        let served = load.goOn(untilServed: seen.neededAnswers, environment.interruption)
         seen.load?.servedInOvertime = served
+        seen.load?.overtimeNanoseconds = MonotonicClock.now() - windowEnd
         load.finish(insisting: seen.needsFinalReads)
         let status = load.status()
         seen.measured.serverErrors = status.serverErrors.isEmpty ? nil : status.serverErrors
         seen.load?.finalReads = status.lacksFinalState ? .unanswered : status.hasFinalReads ? .answered : .absent
+        seen.load?.lacksRewrites = status.lacksRewrites
         seen.load?.heldAcross = status.heldAcross
         seen.load?.divergence = status.divergence
         seen.load?.malformedAnswers = status.malformedAnswers

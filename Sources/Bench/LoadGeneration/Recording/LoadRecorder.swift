@@ -47,8 +47,8 @@ package struct LoadRecorder {
     package var silences: Silences?
     /// Nil in the simulator.
     var setbacks: PartialOutages?
-    /// The kinds of operation that have succeeded in turns after the last window; nil before those.
-    private(set) var servedInOvertime: Set<String>?
+    /// The operations of each kind that have ended in turns after the last window; nil before those.
+    private(set) var overtime: [String: OvertimeCount]?
     package var windowStart = UInt64.max { willSet { endBurst() } }
     package var windowEnd = UInt64.max { willSet { endBurst() } }
     /// Whether operations that end now belong to the current turn. False once the turn's unfinished operations have
@@ -75,7 +75,7 @@ package struct LoadRecorder {
 
     mutating func beginOvertime() {
         availability = nil
-        servedInOvertime = servedInOvertime ?? []
+        overtime = overtime ?? [:]
     }
 
     /// All operations of the turn are accounted for; one that ends later doesn't count.
@@ -240,7 +240,7 @@ package struct LoadRecorder {
                 silences?.outlast(wait)
             }
             guard isCounted else {
-                if case .answered = ending { servedInOvertime?.insert(names[kind]) }
+                if case .answered = ending { overtime?[names[kind], default: OvertimeCount()].answered += 1 }
                 return
             }
             kinds[kind].completed &+= 1
@@ -256,6 +256,7 @@ package struct LoadRecorder {
             }
         case .failed(let error), .indeterminate(let error):
             noteSetback(kind: kind, error: error, user: user, sent: sent, received: received)
+            overtime?[names[kind], default: OvertimeCount()].failed += 1
             if isInWindow { kinds[kind].timeline.recordError(atNanoseconds: sinceStart(received)) }
             if let wait = measured(from: intended, to: received) { silences?.fail(after: wait) }
             guard isCounted else { return waited(kind: kind, user: user, since: intended, until: received) }

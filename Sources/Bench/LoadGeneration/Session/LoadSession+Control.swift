@@ -80,6 +80,18 @@ extension LoadSession {
         }
     }
 
+    /// Writes each key of a user's own store once more after faults, and then ends the load.
+    ///
+    /// A slow load tries a key too rarely to show that it has stayed read-only.
+    func rewriteKeys(at now: UInt64) {
+        guard phase == .epilogue, plan.isUsersOwn, stakes != nil, insistsOnReads, !scripts.lacksAnswers, !isInterrupted
+        else { return end(now) }
+        // A read that is answered later must not see these writes, which the history lacks.
+        service.giveUpOperations(at: now, in: self)
+        isRewriting = true
+        read(service.prepare(.rewrites), retrying: true) { [unowned self] in end(MonotonicClock.now()) }
+    }
+
     /// - Parameter retrying: whether a second pass tries the failed reads again.
     func read(_ count: Int, retrying: Bool, then done: @escaping () -> Void) {
         if count > 0 { hasFinalReads = true }

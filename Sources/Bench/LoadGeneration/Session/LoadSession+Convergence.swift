@@ -7,15 +7,16 @@ extension LoadSession {
     /// How long replicas may take to converge, and the pause between two looks at them.
     private static let convergence = (limit: UInt64.seconds(10), pause: UInt64.milliseconds(250))
 
-    /// Reads the final state from every node until the nodes agree on written values, and then ends the load.
-    ///
     /// Only other people's systems have a prefix for their keys. The simulator compares the replicas of ours.
+    var comparesReplicas: Bool {
+        share.generator == 0 && plan.workload.keyPrefix != nil && recording != .packed
+            && withConvergingJudge { $0.awaitsConvergence } == true
+    }
+
+    /// Reads the final state from every node until the nodes agree on written values, and then ends the load.
     func awaitConvergence() {
         let now = MonotonicClock.now()
-        guard share.generator == 0, plan.workload.keyPrefix != nil, recording != .packed, !scripts.lacksAnswers,
-            !isInterrupted,
-            withConvergingJudge({ $0.awaitsConvergence }) == true
-        else { return end(now) }
+        guard comparesReplicas, !scripts.lacksAnswers, !isInterrupted else { return rewriteKeys(at: now) }
         guard plan.systemFile == nil || share.clients.count >= plan.nodes else {
             divergence = "not every node was read; use at least \(plan.nodes * plan.generators) clients"
             return end(now)
@@ -42,7 +43,8 @@ extension LoadSession {
         let limit = Quantity.describe(nanoseconds: plan.pace.timeout(Self.convergence.limit))
         divergence = found.map { "\(limit) after the load, \($0)" }
         let now = MonotonicClock.now()
-        guard divergence != nil, start < deadline else { return end(now) }
+        guard divergence != nil else { return rewriteKeys(at: now) }
+        guard start < deadline else { return end(now) }
         loop.alarms.set(at: now + Self.convergence.pause) { [unowned self] in readReplica(0, since: $0, until: deadline)
         }
     }

@@ -42,6 +42,8 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
     var hasFinalReads = false
     /// How the replicas of an eventually consistent store differed from its writes at the last look.
     var divergence: String?
+    /// Whether the history is complete, and the latest script is that of ``ScriptRunner/Part/rewrites``.
+    var isRewriting = false
     /// Whether the verdict depends on the reads after the load, so that all are sent, and those that fail tried again.
     var insistsOnReads = false
     var failure: TrialError?

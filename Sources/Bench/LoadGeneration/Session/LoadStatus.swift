@@ -34,6 +34,8 @@ package struct LoadStatus: Sendable, Codable {
     /// Whether one of the reads after the load stayed unanswered.
     package var lacksFinalState = false
     package var hasFinalReads = false
+    /// Whether a key took no write after the faults.
+    package var lacksRewrites = false
     /// The answers that didn't fit their requests, also outside the window.
     package var malformedAnswers = 0
     /// Whether the users know all keys that they may have written.
@@ -43,7 +45,7 @@ package struct LoadStatus: Sendable, Codable {
     /// See ``Stakes/heldAcross``.
     package var heldAcross: Set<Int>?
     package var divergence: String?
-    package var servedInOvertime: Set<String> = []
+    package var overtime: [String: OvertimeCount] = [:]
 
     package mutating func add(_ other: LoadStatus) {
         (failure, obstacle) = (failure ?? other.failure, obstacle ?? other.obstacle)
@@ -55,12 +57,13 @@ package struct LoadStatus: Sendable, Codable {
         pausedHolder = pausedHolder ?? other.pausedHolder
         lacksFinalState = lacksFinalState || other.lacksFinalState
         hasFinalReads = hasFinalReads || other.hasFinalReads
+        lacksRewrites = lacksRewrites || other.lacksRewrites
         malformedAnswers += other.malformedAnswers
         knowsWrites = knowsWrites && other.knowsWrites
         isStaking = isStaking || other.isStaking
         heldAcross = heldAcross ?? other.heldAcross
         divergence = divergence ?? other.divergence
-        servedInOvertime.formUnion(other.servedInOvertime)
+        overtime.merge(other.overtime) { $0.adding($1) }
         ended += other.ended
         issued += other.issued
         mayHaveWritten = mayHaveWritten || other.mayHaveWritten
@@ -112,9 +115,10 @@ extension LoadSession {
             ended: recorder.kinds.reduce(0) { $0 + ($1.isFollowUp ? 0 : $1.completedInWindow) },
             issued: load.issued, mayHaveWritten: load.mayHaveWritten, serverErrors: serverErrors,
             unusedServers: driver.unusedServers, pausedHolder: pausedHolder,
-            lacksFinalState: phase == .ended && (lacksFinalReads || scripts.lacksAnswers),
-            hasFinalReads: hasFinalReads, malformedAnswers: malformedAnswers + driver.errors.unreadAnswers,
+            lacksFinalState: phase == .ended && (lacksFinalReads || (scripts.lacksAnswers && !isRewriting)),
+            hasFinalReads: hasFinalReads, lacksRewrites: isRewriting && scripts.lacksAnswers,
+            malformedAnswers: malformedAnswers + driver.errors.unreadAnswers,
             knowsWrites: service.knowsWrites, isStaking: stakes?.isPlacing(at: MonotonicClock.now()) == true,
-            heldAcross: stakes?.heldAcross, divergence: divergence, servedInOvertime: recorder.servedInOvertime ?? [])
+            heldAcross: stakes?.heldAcross, divergence: divergence, overtime: recorder.overtime ?? [:])
     }
 }

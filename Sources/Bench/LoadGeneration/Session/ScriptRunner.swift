@@ -14,6 +14,8 @@ final class ScriptRunner {
         case finalReads
         /// The judge sees the final state.
         case epilogue
+        /// Each key is written once more after faults. No judge sees that.
+        case rewrites
     }
 
     private enum Effort { case once, mustSucceed, insisting }

@@ -224,6 +224,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         }
         if session.phase == .prologue, !ending.hasFailed { session.load.mayHaveWritten = true }
         session.scripts.ended(id, ending, at: now) { place, sent in
+            guard !session.isRewriting else { return }
             let note = ProvidedService.note(of: scripted[place])
             recordBesideLoad(client: client(ofScripted: place), note, completion, sent: sent, now, in: session)
         }
@@ -253,8 +254,16 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
             case .pins: ProvidedService.Source.pins(options: plan.workload)
             case .finalReads: ProvidedService.Source.finalReads(of: places.lazy.map { self.work[Int($0)].source })
             case .epilogue: staked.map { $0.read } + ProvidedService.Source.epilogue(options: plan.workload)
+            case .rewrites: stakedWrites == nil ? [] : rewrites
             }
         return scripted.count
+    }
+
+    /// The writes before a load that reads, which reach each key.
+    private var rewrites: [Operation] {
+        var options = plan.workload
+        options.mix = (try? OperationMix(parsing: ProvidedService.defaultMix)) ?? options.mix
+        return ProvidedService.Source.prologue(options: options)
     }
 
     func sendScripted(_ place: Int, _ id: OperationID, at now: UInt64) {

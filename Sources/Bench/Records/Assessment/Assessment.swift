@@ -49,8 +49,11 @@ package enum Assessment {
         record.validity = marks(in: block)
         let gap = Evidence(block, record).gap
         if let service = ServiceAfterFaults(block, record) {
-            if block.load?.servedInOvertime.isEmpty == false, block.awaitedKinds.isEmpty {
-                record.validity.refuse(.errors, "service came back only after the window; use a longer --duration")
+            if let load = block.load, !load.servedInOvertime.isEmpty, block.awaitedKinds.isEmpty {
+                let seconds = (record.windowNanoseconds + load.overtimeNanoseconds) / 1_000_000_000 + 3
+                record.validity.refuse(
+                    .errors, "service came back only after the window; use --duration \(seconds)s to measure the outage"
+                )
             } else if let failure = service.failure, !record.isInterrupted, !TrialValidity.hasErrors(record) {
                 // If no kind was served, `TrialValidity` has more exact advice.
                 record.validity.refuse(.errors, failure)
@@ -59,6 +62,7 @@ package enum Assessment {
         }
         if record.verdict.isViolated { explainViolations(in: &record, by: servers) }
         excuseRemovedData(in: &record, servers)
+        if block.load?.isShortOfNodes == true { adviseRestart(in: &record) }
         if let gap { record.withdrawProof(gap) }
         if record.verdicts.isEmpty {
             // The other blocks' verdicts must not stand for this one.
@@ -130,6 +134,15 @@ package enum Assessment {
             guard var example = record.verdicts[place].verdict.counterexample else { continue }
             example.summary = ([example.summary] + servers.causes).joined(separator: "; ")
             record.verdicts[place].verdict = .violated(example)
+        }
+    }
+
+    /// A checker doesn't know that a dead node may be the reason why it had too little to judge.
+    private static func adviseRestart(in record: inout TrialRecord) {
+        guard record.endsWithoutService || TrialValidity.hasErrors(record) else { return }
+        for place in record.verdicts.indices where record.plan.isJudged {
+            guard let reason = record.verdicts[place].verdict.reason else { continue }
+            record.verdicts[place].verdict = .unknown(reason: "\(reason); a killed node stayed down, so add a restart")
         }
     }
 

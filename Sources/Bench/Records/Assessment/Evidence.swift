@@ -20,6 +20,7 @@ struct Evidence {
         let gaps = [
             doubt(aboutMalformedAnswers: load.malformedAnswers), unreadWrites(load), servers.blindSpots.first, lostNode,
             missedFault, unansweredKind(load), lostService, unstakedFault(load), shortLease(load), load.divergence,
+            load.lacksRewrites ? "some keys took no write after the faults" : nil,
         ]
         return gaps.compactMap(\.self).first
     }
@@ -35,7 +36,7 @@ struct Evidence {
 
     /// A node of a user's own program that ends by itself shows a defect, which the history may lack.
     private var lostNode: String? {
-        guard record.plan.systemFile != nil, record.plan.subject.startsNodes else { return nil }
+        guard record.plan.isUsersOwn else { return nil }
         return record.incidents?.first { $0.end != nil }.map { "node \($0.node) ended without a fault" }
     }
 
@@ -43,8 +44,12 @@ struct Evidence {
         guard !record.isInterrupted, let kind = block.awaitedKinds.first, let last = record.faults.last else {
             return nil
         }
-        let isUnserved = ServiceAfterFaults(block, record)?.unservedKinds.contains(kind) == true
-        return "no \(kind) succeeded \(isUnserved ? "" : "at the end, ")after '\(last.fault)'"
+        let service = ServiceAfterFaults(block, record)
+        if service?.unservedKinds.contains(kind) == true { return "no \(kind) succeeded after '\(last.fault)'" }
+        if service?.hasLastingFailures == true, record.partialOutage != nil {
+            return "some operations kept failing after '\(last.fault)'"
+        }
+        return "the service of \(kind) didn't come back after '\(last.fault)'"
     }
 
     /// A server that forgets its locks shows that only if one is held when the fault strikes.
@@ -112,20 +117,6 @@ extension Observations {
         // A lost majority explains errors, as does overload of our algorithms. The trial is invalid for them.
         let mayFail = load.isShortOfNodes || (!load.isForeign && measured.plan.faults.isEmpty)
         return !(mayFail && TrialValidity.hasErrors(draft))
-    }
-
-    /// The kinds of operation that haven't succeeded since the faults ended. The verdict needs each of them.
-    ///
-    /// Some of our algorithms stay down by design, as in a retry storm. Their trial is invalid, and keeps its verdict.
-    package var awaitedKinds: [String] {
-        guard let load, load.isForeign, !faults.isEmpty, let service = ServiceAfterFaults(self, draft) else {
-            return []
-        }
-        let haveEnded = !load.isShortOfNodes && faults.last?.form?.isEnding == true
-        // A product may be meant to stay down without its nodes. A user's own system must show that it serves.
-        let isUsersOwn = measured.plan.systemFile != nil && measured.plan.subject.startsNodes
-        let unserved = isUsersOwn ? service.kindsInOutage : haveEnded ? service.unservedKinds : []
-        return unserved.filter { !load.servedInOvertime.contains($0) }
     }
 
     /// Says that links or syncs weren't as slow as planned; nil if they were.

@@ -65,11 +65,17 @@ package struct LoadObservation: Sendable {
     package var isDrillLate = false
     /// The service of each kind of operation on each side; empty in a trial without faults.
     package var service: [KindService] = []
-    /// The kinds that succeeded when the load went on after the window.
+    /// The kinds whose service was back when the load went on after the window.
     package var servedInOvertime: Set<String> = []
+    /// The time from the window's end until that load ended.
+    package var overtimeNanoseconds: UInt64 = 0
+    /// Whether clients stay with a node that fails, because the promise holds only then.
+    package var pinsClients = false
     /// The positions of the faults across which a lock was held and then asked for; nil if no lock must outlast them.
     package var heldAcross: Set<Int>?
     package var finalReads = FinalReads.unanswered
+    /// Whether a key took no write when each was written once more after the faults.
+    package var lacksRewrites = false
     /// How the final reads of an eventually consistent store differed from each other, or from its writes.
     package var divergence: String?
     /// The answers that didn't fit their requests.

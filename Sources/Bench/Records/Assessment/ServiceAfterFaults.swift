@@ -21,13 +21,14 @@ package struct KindService: Sendable {
 struct ServiceAfterFaults {
     private let record: TrialRecord
     private let service: [KindService]
+    private let expectsFullService: Bool
     private let first: UInt64
     private let last: (time: UInt64, fault: FaultRecord)
 
     /// The most outages that are listed for one kind.
     private static let mostOutages = 64
-    /// Failures for this long at the end are never a matter of chance, however long the window is.
-    private static let lastingNanoseconds: UInt64 = 1_000_000_000
+    /// Failures for this long at the end are never a matter of chance.
+    private var lastingNanoseconds: UInt64 { min(record.windowNanoseconds / 10, 1_000_000_000) }
 
     /// Nil if no fault has happened.
     init?(_ block: Observations, _ record: TrialRecord) {
@@ -37,6 +38,7 @@ struct ServiceAfterFaults {
         guard let first = faults.first, let last = faults.last else { return nil }
         self.record = record
         service = block.load?.service ?? []
+        expectsFullService = block.expectsFullService
         self.first = first.time
         self.last = last
     }
@@ -94,6 +96,16 @@ struct ServiceAfterFaults {
         return record.operations.map(\.kind).filter { kind in !back.contains { $0.kind == kind } }
     }
 
+    /// Whether operations failed from the last fault to the window's end, as those of one shard do while others succeed.
+    var hasLastingFailures: Bool {
+        guard expectsFullService, last.time < record.windowNanoseconds else { return false }
+        // A slow load may have too few answers to show that a short burst of failures has ended.
+        let least = max(record.usualOutageNanoseconds, lastingNanoseconds, (record.windowNanoseconds - last.time) / 2)
+        return (record.disruptions?.partialOutages ?? []).contains {
+            $0.end == .window && $0.nanoseconds(from: last.time, to: record.windowNanoseconds) > least
+        }
+    }
+
     /// Says which kind of operation didn't come back for good; nil if all did, for the clients of some side.
     var failure: String? {
         for kind in record.operations.map(\.kind) {
@@ -105,13 +117,13 @@ struct ServiceAfterFaults {
             let length = record.windowNanoseconds - min(record.windowNanoseconds, outage)
             return "service never came back in full; no \(kind) succeeded in the last \(length / 1_000_000) ms"
         }
-        return nil
+        return hasLastingFailures ? "service never came back in full; some operations failed until the end" : nil
     }
 
     private func isServed(_ own: KindService) -> Bool { own.lastNanoseconds.map { $0 >= last.time } == true }
 
     private func finalOutage(of own: KindService) -> OutageRecord? {
-        let long = max(usual(own), min(record.windowNanoseconds / 10, Self.lastingNanoseconds))
+        let long = max(usual(own), lastingNanoseconds)
         return own.outages.first { outage in
             // Answers that were on their way at the fault arrive a little later.
             let isSinceFault =

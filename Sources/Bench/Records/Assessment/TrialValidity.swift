@@ -217,7 +217,7 @@ enum TrialValidity {
             return "the users still waited at the end; \(fact). They may have waited for a silent member or a lost "
                 + "request; a shorter --timeout tells whether the system recovered"
         }
-        return "the system never recovered; \(fact)"
+        return "the system didn't recover within the window; \(fact)"
             + (record.allOperations.unservedCount > 0 ? ": \(record.arrivals.sentence)" : "")
     }
 
@@ -297,6 +297,9 @@ extension TrialRecord {
 }
 
 extension PlannedTrial {
+    /// Whether it starts the nodes of a system file.
+    package var isUsersOwn: Bool { systemFile != nil && subject.startsNodes }
+
     package var isClosedLoop: Bool { if case .closed = arrival { true } else { false } }
 
     /// Whether the load is meant to be constant over the window.

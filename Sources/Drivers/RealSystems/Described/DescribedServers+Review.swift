@@ -58,6 +58,7 @@ extension DescribedServers {
     /// Why a history without a violation proves nothing.
     private func blindSpot(in record: TrialRecord) -> String? {
         do { try check() } catch { return "\(error)".replacing(/\n\s*/, with: "; ") }
+        if let absence = rejoining.value.absence { return absence }
         if growth(\.writers) > 0, growth(\.committedWriters) == 0 { return "no transaction that writes has committed" }
         // Transactions that only read keep their kind of operation in service.
         if growth(\.writers) > 0, let last = record.faults.last, let time = last.happenedAfterNanoseconds,

@@ -6,6 +6,7 @@ import LoopbackRuntime
 import Measurement
 import ProtocolKit
 import Records
+import Synchronization
 import Verification
 
 /// The nodes of a system file during one trial.
@@ -38,6 +39,9 @@ final class DescribedServers: ServerGroup {
     let leaderless = Guarded<String?>(nil)
     /// The latest answer of a leader, if it lacks the field `term`.
     let termless = Guarded<String?>(nil)
+    let rejoining = Guarded(Rejoining())
+    /// When the clients were sent back to their own nodes for the final reads; 0 before that.
+    private let recallTime = Atomic<UInt64>(0)
     private let selfTest = Guarded(SelfTest.Attempts())
 
     /// - Parameter url: the address under `--connect`.
@@ -68,11 +72,17 @@ final class DescribedServers: ServerGroup {
 
     /// The load's clients delete key by key from running servers.
     var removesData: Bool { lent?.servers.removesData ?? false }
+    var pinsClients: Bool { [ConsistencyModel.sequential, .session].contains { $0.rawValue == system.promise } }
     var findings: [JudgedProperty] { lent?.servers.findings ?? evidence.findings }
     var removalAdvice: String? { "there they have hyphens in place of the colons; remove them by hand" }
 
     func removeData(_ control: Control) throws { try lent?.servers.removeData(control) }
-    func redirectClients(_ control: Control) { lent?.servers.redirectClients(control) }
+
+    func redirectClients(_ control: Control) {
+        lent?.servers.redirectClients(control)
+        awaitNodes(control)
+        recallTime.store(MonotonicClock.now(), ordering: .relaxed)
+    }
 
     func leave() {
         lent?.servers.leave()
@@ -90,10 +100,10 @@ final class DescribedServers: ServerGroup {
 
     /// - Parameter isOfLoad: whether the seat is one of the load's clients.
     func carrier(for seat: Seat, home: Int, isOfLoad: Bool) -> any Carrier {
-        let isPinned = [ConsistencyModel.sequential, .session].contains { $0.rawValue == system.promise }
         let choice = NodeChoice(
-            seat, home: home % endpoints.count, of: endpoints.count, isPinned: isPinned,
-            returnsHome: !request.plan.faults.isEmpty)
+            seat, home: home % endpoints.count, of: endpoints.count, isPinned: pinsClients,
+            returnsHome: !request.plan.faults.isEmpty
+        ) { [unowned self] in recallTime.load(ordering: .relaxed) }
         if isOfLoad, let deputy = deputies.value[home % endpoints.count] { choice.write(to: deputy) }
         guard let network = nodes ?? adapters.value?.network else { return HTTPCarrier(seat, of: self, choice) }
         return MessageCarrier(seat, of: self, on: network, choice, isOfLoad: isOfLoad)
@@ -114,7 +124,8 @@ final class DescribedServers: ServerGroup {
             var attempts = selfTest.value
             defer { selfTest.set(attempts) }
             do {
-                return try SelfTest.run(on: self, control, &attempts)
+                try SelfTest.run(on: self, control, &attempts)
+                return surveyNodes(control)
             } catch {
                 try check()
                 if patience.isOver || error is LastingTrouble { throw error }

@@ -18,18 +18,29 @@ final class NodeChoice {
     private var (reader, writer): (Int, Int)
     /// When reads go to the first node again.
     private var homecoming = UInt64.max
+    /// When reads last left a node.
+    private var departure: UInt64 = 0
+    private let recallTime: () -> UInt64
 
     /// - Parameters:
     ///   - isPinned: whether the promise holds only for a client that stays with one node.
     ///   - returnsHome: whether reads try the first node again, which may have been restarted without its data.
-    init(_ seat: Seat, home: Int, of count: Int, isPinned: Bool = false, returnsHome: Bool = false) {
+    ///   - recallTime: gives a time at which such reads are sent back early; 0 without one.
+    init(
+        _ seat: Seat, home: Int, of count: Int, isPinned: Bool = false, returnsHome: Bool = false,
+        recallTime: @escaping () -> UInt64 = { 0 }
+    ) {
+        self.recallTime = recallTime
         (self.seat, self.count, self.home, self.isPinned, self.returnsHome) = (seat, count, home, isPinned, returnsHome)
         (reader, writer) = (home, home)
     }
 
     /// Nil if a partition leaves the client no node.
     func node(forRead isRead: Bool) -> Int? {
-        if isRead, homecoming != .max, MonotonicClock.now() >= homecoming { (reader, homecoming) = (home, .max) }
+        if isRead, homecoming != .max, MonotonicClock.now() >= homecoming || departure < recallTime() {
+            reader = home
+            homecoming = .max
+        }
         let first = isRead ? reader : writer
         for step in 0..<(isPinned && hasWritten ? 1 : count) where !seat.isCut(from: (first + step) % count) {
             seat.hub.use((first + step) % count)
@@ -57,6 +68,8 @@ final class NodeChoice {
     private func move(to node: Int, forRead isRead: Bool, for time: UInt64) {
         if isRead || isPinned { reader = node }
         if !isRead || isPinned { writer = node }
-        if isRead, returnsHome, !isPinned { homecoming = min(homecoming, MonotonicClock.now() + time) }
+        guard isRead, returnsHome, !isPinned else { return }
+        departure = MonotonicClock.now()
+        homecoming = min(homecoming, departure + time)
     }
 }

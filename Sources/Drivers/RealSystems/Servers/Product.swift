@@ -125,6 +125,8 @@ protocol ServerGroup: AnyObject, Sendable {
     var notes: ServerNotes { get }
     /// Whether ``removeData(_:)`` does anything.
     var removesData: Bool { get }
+    /// See `DeploymentAbilities.pinsClients`.
+    var pinsClients: Bool { get }
 
     func status(of member: Int, _ seat: Seat, _ call: Call<MemberStatus>)
     /// Makes room for the load, and checks that all servers serve the same data.
@@ -152,6 +154,7 @@ protocol ServerGroup: AnyObject, Sendable {
 
 extension ServerGroup {
     var removesData: Bool { true }
+    var pinsClients: Bool { false }
     var findings: [JudgedProperty] { [] }
     func join(_ control: Control) throws {}
     func check() throws {}

@@ -162,6 +162,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
         var abilities = DeploymentAbilities(
             surround: surround, redirectClients: prepareFinalReads,
             invitation: invitation, shared: self as? any SharedDeployment)
+        abilities.pinsClients = servers.pinsClients
         guard let attendance else { return abilities }
         abilities.presentAddresses = attendance.present.map(\.address)
         if let shared = servers as? any SharedServers {

@@ -26,6 +26,7 @@ struct AssessmentTests {
         { $0.load?.malformedAnswers = 1 },
         { $0.load?.finalReads = .unanswered },
         { $0.load?.divergence = "the nodes disagreed" },
+        { $0.load?.lacksRewrites = true },
         { $0.load?.earlyEnd = "the simulation reached its limit" },
         { $0.isInterrupted = true },
     ]
@@ -67,7 +68,7 @@ struct AssessmentTests {
         }
     }
 
-    @Test("the same observations give the same findings in one block or in eight", arguments: 0..<26 as Range<UInt64>)
+    @Test("the same observations give the same findings in one block or in eight", arguments: 0..<28 as Range<UInt64>)
     func blocks(seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)
         var whole = try ObservedTrial.observations()

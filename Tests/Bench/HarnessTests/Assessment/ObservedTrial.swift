@@ -21,6 +21,7 @@ enum ObservedTrial {
         let kinds = ["get", "put"]
         var recorder = LoadRecorder(clients: 1, kinds: kinds)
         if !faults.isEmpty { recorder.availability = AvailabilityLedger(plan, kinds: kinds) }
+        recorder.setbacks = PartialOutages()
         recorder.beginWindow(at: 0, nanoseconds: plan.windowNanoseconds)
         for step in 0..<400 {
             let time = UInt64.milliseconds(UInt64(10 * step))
@@ -36,6 +37,8 @@ enum ObservedTrial {
         var seen = Observations(Measurements(plan: plan, programVersion: "0", started: .now()))
         recorder.figures().fill(&seen.measured)
         seen.measured.availability = recorder.availability?.records(windowEnd: plan.windowNanoseconds) ?? []
+        seen.measured.disruptions = DisruptionRecord(
+            outages: [], partialOutages: recorder.partialOutages, leaders: [], inDoubt: 0)
         seen.faults = plan.faults.map { FaultRecord(fault: $0.text, afterNanoseconds: $0.afterNanoseconds) }
         seen.history = HistoryObservation([JudgedProperty(property: "linearizable", verdict: .correct, basis: "")])
         seen.load = LoadObservation(isForeign: true)
