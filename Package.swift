@@ -329,8 +329,8 @@ let package = Package(
                 .product(name: "Yams", package: "Yams"),
             ],
             exclude: [
-                "first_screen.py", "Lies/products", "OwnSystems/store.py", "RealSystems/bystander.py",
-                "RealSystems/slow_link.py", "RealSystems/small_store.py",
+                "first_screen.py", "Lies/products", "OwnSystems/replicas.py", "OwnSystems/store.py",
+                "RealSystems/bystander.py", "RealSystems/slow_link.py", "RealSystems/small_store.py",
                 "RealSystems/split_brain.py",
             ]),
     ],

@@ -35,8 +35,9 @@ extension LoadSession {
     }
 
     private func noteStrike() {
-        strikes.append(MonotonicClock.now())
-        stakes?.noteStrike()
+        let now = MonotonicClock.now()
+        strikes.append(now)
+        stakes?.noteStrike(at: now)
     }
 
     /// Puts the promise at stake in a fault that is about to strike, by its position in the plan.

@@ -39,7 +39,12 @@ final class SideRequests<ProvidedService: Service> {
     func makeStakes(promise: any ServicePromise) -> (any Stakes)? {
         let plan = session.plan
         if let source = ProvidedService.Source.self as? any WriteStakingSource.Type {
-            return StakedWrites<Operation>(of: source, plan) { [self] operation, place, done in
+            let probes = StakedWrites<Operation>.Probes(count: plan.nodes) { [self] in
+                session.loop.alarms.set(at: $0, $1)
+            }
+            let mustConverge = session.comparesReplicas && plan.nodes > 1
+            return StakedWrites<Operation>(of: source, plan, probes: mustConverge ? probes : nil) {
+                [self] operation, place, done in
                 send(operation, by: place % session.share.clients.count) { _, _ in done() }
             }
         }
@@ -53,7 +58,10 @@ final class SideRequests<ProvidedService: Service> {
             },
             acquire: { [self] in acquire($0, from: source, user: $1, client: $2, then: $3) },
             setAlarm: { [self] in session.loop.alarms.set(at: $0, $1) })
-        return StakedLocks(plan, requests)
+        // A rival that waits through a fault would cost the clients of a built-in system their connections.
+        let mayHaveSplitBrain = plan.isUsersOwn && plan.nodes > 1
+        let rivals = mayHaveSplitBrain ? min(plan.nodes, session.share.clients.count) : 0
+        return StakedLocks(plan, requests, rivals: rivals)
     }
 
     private func acquire(

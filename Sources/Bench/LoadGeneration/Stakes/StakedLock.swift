@@ -4,6 +4,8 @@ import ProtocolKit
 ///
 /// A lock that is lost stays lost, so the rival asks late: after the load, or before the lease ends. It first takes a
 /// free lock. That shows that the servers grant locks again, so that its wait for the held one means something.
+///
+/// A node that is cut off may grant the lock only while the fault lasts. So further rivals can ask during the fault.
 final class StakedLock {
     /// Releases a lock, and calls back when that request has ended.
     typealias Release = (_ then: @escaping (_ now: UInt64) -> Void) -> Void
@@ -23,8 +25,12 @@ final class StakedLock {
     private static let togetherNanoseconds = UInt64.milliseconds(500)
     private static let retryNanoseconds = UInt64.milliseconds(20)
     private static let leastWaitNanoseconds = UInt64.milliseconds(100)
+    /// Holds that only touch don't overlap, so a rival's lasts a moment.
+    private static let holdNanoseconds = UInt64.milliseconds(1)
+    /// The holder and the late rival of each slot have the numbers below.
+    private static let firstEarlyUser = 2 * StakedLocks.mostAtOnce
 
-    /// Chooses its two users. No other lock may have them until this one is idle.
+    /// Chooses its users. No other lock may have them until this one is idle.
     let slot: Int
     let began: UInt64
     private let lease: UInt64
@@ -42,6 +48,9 @@ final class StakedLock {
     private var isHandingOver = false
     private var faults: [(number: Int, time: UInt64)] = []
     private var tested: [Int] = []
+    /// The number of rivals that should ask now, during a fault, and the clients of those that still do.
+    private var wantedRivals = 0
+    private var askingClients: Set<Int> = []
 
     init(slot: Int, lease: UInt64, timeout: UInt64, _ requests: Requests, at now: UInt64) {
         self.slot = slot
@@ -60,6 +69,26 @@ final class StakedLock {
     var testedFaults: [Int] { isOver ? tested : [] }
 
     func note(fault: Int, at time: UInt64) { if state == .held { faults.append((fault, time)) } }
+
+    /// Lets this many clients ask for the held lock again and again, until the number is lowered.
+    func setRivals(_ count: Int) {
+        wantedRivals = count
+        for client in 0..<count where askingClients.insert(client).inserted { askDuringFault(by: client) }
+    }
+
+    private func askDuringFault(by client: Int) {
+        guard state == .held, client < wantedRivals else {
+            askingClients.remove(client)
+            return
+        }
+        acquire(lock, as: Self.firstEarlyUser + slot, by: client) { [self] granted, now in
+            guard let granted else {
+                return requests.setAlarm(now + Self.retryNanoseconds) { _ in self.askDuringFault(by: client) }
+            }
+            askingClients.remove(client)
+            send { ended in self.requests.setAlarm(now + Self.holdNanoseconds) { _ in granted(ended) } }
+        }
+    }
 
     /// Lets the holder try until it has a lock.
     func take(at sent: UInt64, until deadline: UInt64) {
@@ -105,9 +134,8 @@ final class StakedLock {
         acquire(lock, as: 2 * slot + 1) { [self] granted, now in
             isWaiting = false
             guard let granted else { return tryAgain(after: now) }
-            // Holds that only touch don't overlap, so the rival's lasts a moment.
             send { ended in
-                self.requests.setAlarm(now + .milliseconds(1)) { _ in
+                self.requests.setAlarm(now + Self.holdNanoseconds) { _ in
                     self.end(isTested: true)
                     granted(ended)
                 }
@@ -140,9 +168,9 @@ final class StakedLock {
         }
     }
 
-    private func acquire(_ lock: UInt16, as user: Int, then: @escaping (Release?, UInt64) -> Void) {
+    private func acquire(_ lock: UInt16, as user: Int, by own: Int? = nil, then: @escaping (Release?, UInt64) -> Void) {
         acquisitions += 1
-        requests.acquire(lock, user, client) { [self] granted, now in
+        requests.acquire(lock, user, own ?? client) { [self] granted, now in
             acquisitions -= 1
             then(granted, now)
         }

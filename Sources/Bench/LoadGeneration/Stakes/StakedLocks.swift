@@ -4,21 +4,24 @@ import Records
 /// Keeps a ``StakedLock`` held across each fault.
 final class StakedLocks: Stakes {
     /// A new lock is taken at most four times in a lease, and its last requests may outlast that lease.
-    private static let mostAtOnce = 8
+    static let mostAtOnce = 8
     /// How long the first fault, and each later one, waits for a grant. Servers may be down after the first.
     private static let wait = (first: UInt64.seconds(2), later: UInt64.milliseconds(250))
-    /// How long after the load the servers may take to grant a lock.
-    private static let settlingNanoseconds = UInt64.seconds(3)
+    /// How long after the load the servers may take to grant a lock. A node that rejoins may cause an election.
+    private static let settlingNanoseconds = UInt64.seconds(7)
     private static let lookNanoseconds = UInt64.milliseconds(5)
 
     private let plan: PlannedTrial
     private let requests: StakedLock.Requests
+    /// The clients that ask for a held lock during a fault. Neighbouring clients use neighbouring nodes.
+    private let rivals: Int
     private var all: [StakedLock] = []
     private var comingFault: (number: Int, time: UInt64)?
     private var deadline: UInt64 = 0
 
-    init(_ plan: PlannedTrial, _ requests: StakedLock.Requests) {
+    init(_ plan: PlannedTrial, _ requests: StakedLock.Requests, rivals: Int = 0) {
         self.plan = plan
+        self.rivals = rivals
         self.requests = requests
     }
 
@@ -40,9 +43,14 @@ final class StakedLocks: Stakes {
         return now < (all.contains(where: \.isHeld) ? latest.began + .milliseconds(20) : deadline)
     }
 
-    func noteStrike() {
-        guard let fault = comingFault.take() else { return }
+    func noteStrike(at now: UInt64) {
+        guard let fault = comingFault.take() else {
+            // Only a fault that threatens no lock comes unannounced, as one does that ends another.
+            for lock in all { lock.setRivals(0) }
+            return
+        }
         for lock in all { lock.note(fault: fault.number, at: fault.time) }
+        all.last(where: \.isHeld)?.setRivals(rivals)
     }
 
     func settle(at now: UInt64, then done: @escaping () -> Void) {

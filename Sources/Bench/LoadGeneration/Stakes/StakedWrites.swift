@@ -2,12 +2,23 @@ import ProtocolKit
 import Records
 
 /// Writes a key before the load, and another just before each fault. The final reads show whether they were kept.
+///
+/// An eventually consistent store also gets a write through each node during a fault. Some replica misses it, and has
+/// to catch up. The load would hide a replica that doesn't, by overwriting its own keys.
 final class StakedWrites<Operation>: Stakes {
     typealias Stake = (write: Operation, read: Operation, removal: Operation, shellCommand: String)
     /// Sends an operation with the client that a script's operation at this place has.
     typealias Send = (Operation, _ place: Int, _ then: @escaping () -> Void) -> Void
 
-    private static var most: Int { 64 }
+    /// The writes during each fault, and the alarms at which they are sent.
+    struct Probes {
+        var count: Int
+        var setAlarm: (_ due: UInt64, @escaping (_ now: UInt64) -> Void) -> Void
+    }
+
+    private static var most: Int { 256 }
+    /// The time in which a fault takes effect.
+    private static var strikeNanoseconds: UInt64 { .milliseconds(50) }
 
     /// The writes so far. The prologue makes the first.
     private(set) var placed: [Stake]
@@ -17,17 +28,23 @@ final class StakedWrites<Operation>: Stakes {
     /// The time until which the next fault waits for the latest write; 0 once that has ended.
     private var deadline: UInt64 = 0
     private var latest: UInt64 = 0
+    private let probes: Probes?
+    /// Whether the next strike is that of a fault which may make servers lose state.
+    private var isThreatened = false
+    private var isSettled = false
 
     /// Nil if the load has no such writes.
-    init?(of source: any WriteStakingSource.Type, _ plan: PlannedTrial, send: @escaping Send) {
+    init?(of source: any WriteStakingSource.Type, _ plan: PlannedTrial, probes: Probes?, send: @escaping Send) {
         stake = { source.stakedWrite($0, options: plan.workload) as? Stake }
         guard let first = stake(0) else { return nil }
         placed = [first]
+        self.probes = probes
         self.send = send
         waitNanoseconds = .milliseconds(20) + 4 * plan.paceOfSurroundings.nanoseconds
     }
 
     func place(before fault: Int, at now: UInt64) {
+        isThreatened = true
         // Faults that strike together share a write.
         guard now > latest + 5 * waitNanoseconds, placed.count < Self.most, let next = stake(placed.count) else {
             return
@@ -40,7 +57,26 @@ final class StakedWrites<Operation>: Stakes {
     }
 
     func isPlacing(at now: UInt64) -> Bool { now < deadline }
-    func noteStrike() {}
-    func settle(at now: UInt64, then done: @escaping () -> Void) { done() }
+
+    func noteStrike(at now: UInt64) {
+        guard let probes, isThreatened else { return }
+        isThreatened = false
+        probes.setAlarm(now + Self.strikeNanoseconds) { [self] _ in write(count: probes.count) }
+    }
+
+    /// Neighbouring clients send these writes, and use neighbouring nodes.
+    private func write(count: Int) {
+        for _ in 0..<count {
+            guard !isSettled, placed.count < Self.most, let next = stake(placed.count) else { return }
+            placed.append(next)
+            send(next.write, placed.count - 1) {}
+        }
+    }
+
+    func settle(at now: UInt64, then done: @escaping () -> Void) {
+        isSettled = true
+        done()
+    }
+
     var heldAcross: Set<Int>? { nil }
 }

@@ -7,7 +7,7 @@ protocol Stakes: AnyObject {
     func isPlacing(at now: UInt64) -> Bool
 
     /// Notes that the fault has struck.
-    func noteStrike()
+    func noteStrike(at now: UInt64)
 
     /// Tests what is still at stake, once the load has ended.
     func settle(at now: UInt64, then done: @escaping () -> Void)

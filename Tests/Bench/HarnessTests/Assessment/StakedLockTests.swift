@@ -52,19 +52,21 @@ struct StakedLockTests {
         }
     }
 
-    private func run(seconds: UInt64, fault: (Server) -> Void) throws -> (server: Server, heldAcross: Set<Int>?) {
+    private func run(seconds: UInt64, rivals: Int = 0, fault: (Server) -> Void) throws -> (
+        server: Server, heldAcross: Set<Int>?
+    ) {
         let server = Server()
-        let stakes = StakedLocks(try RecordExamples.plan(), server.requests)
+        let stakes = StakedLocks(try RecordExamples.plan(), server.requests, rivals: rivals)
         stakes.place(before: 3, at: 0)
         #expect(stakes.isPlacing(at: 0))
         server.run(until: .milliseconds(2))
         #expect(!stakes.isPlacing(at: server.now))
-        stakes.noteStrike()
+        stakes.noteStrike(at: 0)
         fault(server)
         server.run(until: .seconds(seconds))
         var isSettled = false
         stakes.settle(at: server.now) { isSettled = true }
-        server.run(until: .seconds(seconds + 4))
+        server.run(until: .seconds(seconds + 8))
         #expect(isSettled && server.holds.isEmpty)
         return (server, stakes.heldAcross)
     }
@@ -77,6 +79,18 @@ struct StakedLockTests {
         #expect(server.overlaps == (forgets ? 1 : 0) && heldAcross == [3])
     }
 
+    @Test(
+        "a lock that is free only during the fault is found by rivals that ask then", arguments: [0, 3], [false, true])
+    func splitBrain(rivals: Int, splits: Bool) throws {
+        let (server, heldAcross) = try run(seconds: 2, rivals: rivals) { server in
+            let table = server.locked
+            if splits { server.locked = [] }
+            server.run(until: .seconds(1))
+            server.locked = table
+        }
+        #expect((server.overlaps > 0) == (splits && rivals > 0) && heldAcross == [3])
+    }
+
     @Test("a lease that ends during a later fault hasn't tested the earlier one")
     func laterFault() throws {
         let server = Server()
@@ -85,7 +99,7 @@ struct StakedLockTests {
             server.run(until: time)
             stakes.place(before: fault, at: time)
             server.run(until: time + .milliseconds(2))
-            stakes.noteStrike()
+            stakes.noteStrike(at: 0)
         }
         server.isUp = false
         server.run(until: .seconds(11))

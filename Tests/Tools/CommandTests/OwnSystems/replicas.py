@@ -1,0 +1,100 @@
+"""One replica of an eventually consistent store, in which the last writer wins.
+
+$FLAW is one of these:
+    none
+    no-repair      a write that a replica has missed is never sent again
+    no-rejoin      a restarted replica refuses all clients
+    read-only      a restarted replica refuses all writes
+    read-only-keys after a restart, all replicas refuse the writes of half of the keys
+    read-only-key  the same for one key
+"""
+
+import http.client
+import json
+import os
+import threading
+import time
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+
+FLAW = os.environ["FLAW"]
+READ_ONLY_ENDINGS = {"read-only-keys": tuple("0123"), "read-only-key": ("k3",)}.get(FLAW, ())
+LOG = Path(os.environ["DATA"]) / "log"
+RESTART_MARK = Path("restarted")
+is_restarted = LOG.exists()
+if is_restarted:
+    RESTART_MARK.touch()
+log = LOG.open("a+", buffering=1)
+log.seek(0)
+values = dict(json.loads(line) for line in log if line.endswith("\n"))
+unsent = {peer: dict(values) for peer in os.environ["OTHER_PEERS"].split(",") if peer}
+guard = threading.Lock()
+
+
+def merge(key, version):
+    if key not in values or values[key] < version:
+        values[key] = version
+        log.write(json.dumps([key, version]) + "\n")
+
+
+def push(peer):
+    while True:
+        time.sleep(0.02)
+        with guard:
+            batch, unsent[peer] = unsent[peer], {}
+        connection = http.client.HTTPConnection(peer, timeout=0.5)
+        try:
+            if batch:
+                connection.request("POST", "/", json.dumps(batch))
+                connection.getresponse()
+        except (OSError, http.client.HTTPException):
+            if FLAW != "no-repair":
+                with guard:
+                    unsent[peer] = batch | unsent[peer]
+        connection.close()
+
+
+class Handler(BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    wbufsize = -1
+
+    def do_POST(self):
+        batch = json.loads(self.body())
+        with guard:
+            for key, version in batch.items():
+                merge(key, version)
+        self.answer(200)
+
+    def do_GET(self):
+        if FLAW == "no-rejoin" and is_restarted:
+            return self.answer(503)
+        return self.answer(200, values[self.path][1]) if self.path in values else self.answer(404)
+
+    def do_PUT(self):
+        version = [time.monotonic_ns(), self.body()]
+        if FLAW in ("no-rejoin", "read-only") and is_restarted:
+            return self.answer(503)
+        if self.path.endswith(READ_ONLY_ENDINGS) and RESTART_MARK.exists():
+            return self.answer(500)
+        with guard:
+            merge(self.path, version)
+            for batch in unsent.values():
+                batch[self.path] = version
+        return self.answer(200)
+
+    def body(self):
+        return self.rfile.read(int(self.headers["Content-Length"])).decode()
+
+    def answer(self, status, body=""):
+        self.send_response_only(status)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body.encode())
+
+
+ThreadingHTTPServer.request_queue_size = 1024
+peers = ThreadingHTTPServer((os.environ["HOST"], int(os.environ["PEER_PORT"])), Handler)
+threading.Thread(target=peers.serve_forever).start()
+for peer in unsent:
+    threading.Thread(target=push, args=[peer]).start()
+ThreadingHTTPServer((os.environ["HOST"], int(os.environ["PORT"])), Handler).serve_forever()
