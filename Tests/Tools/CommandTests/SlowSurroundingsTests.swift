@@ -43,12 +43,15 @@ struct SlowSurroundingsTests {
         "a restart breaks a promise only outside the fault model, and the verdict says so",
         arguments: Tier.sample(2, of: systems))
     func restarted(system: String) async throws {
-        let nodes = try SystemCatalogue.all.cluster(named: system).descriptor.defaultNodes
-        let node = min(1, nodes - 1)
+        let entry = try SystemCatalogue.all.cluster(named: system)
+        let node = min(1, entry.descriptor.defaultNodes - 1)
         for durability in Durability.allCases {
             let summary = try await Self.simulate([
                 system, "--durability", durability.rawValue, "--fault", "@100ms kill \(node); @300ms restart \(node)",
             ])
+            // Only a node that has forgotten its state may keep the system from showing anything.
+            let hasLog = durability != .memory && entry.system.usesDisk
+            #expect(summary.unknownCount == 0 || !hasLog, "\(durability): \(summary.unknown.map(\.outcome))")
             for failure in summary.failures {
                 #expect("\(failure.outcome)".contains("outside the system's fault model"), "\(durability)")
                 #expect(durability == .memory || failure.breach?.contains("stays down") == true, "\(failure.outcome)")

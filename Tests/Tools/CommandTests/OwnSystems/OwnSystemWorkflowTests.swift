@@ -22,7 +22,7 @@ struct OwnSystemWorkflowTests {
             try await Command.run(["init", kind], in: folder).expect(status: 64, error: "exists; name a new folder")
             guard Tier.isAll else { return }
             let gate = try await Command.run(["gate", "gate.yaml", "--allow-debug"], in: folder)
-            #expect([0, 5].contains(gate.status) && !gate.output.contains("FAILED"), "\(gate.testDescription)")
+            #expect(gate.status == 0, "\(gate.testDescription)")
         }
     }
 
