@@ -8,7 +8,7 @@ permissions:
 jobs:
   build:
     runs-on: ubuntu-latest
-    # The program needs a glibc at least as new as that of its build.
+    # A newer glibc in the build could raise the version that the program needs.
     container: swift:6.3-bookworm
     timeout-minutes: 60
     steps:
