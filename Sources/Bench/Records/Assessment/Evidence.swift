@@ -26,7 +26,8 @@ struct Evidence {
     }
 
     private var missedFault: String? {
-        guard !record.isInterrupted else { return nil }
+        // An interruption explains the faults that were still to come, and nothing else.
+        guard !record.isInterrupted else { return block.missedSurroundings }
         if let missed = record.faults.first(where: { $0.happenedAfterNanoseconds == nil }) {
             return "'\(missed.fault)' missed: \(missed.failure ?? "it had no effect")"
         }

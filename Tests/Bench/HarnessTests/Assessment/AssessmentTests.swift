@@ -68,7 +68,7 @@ struct AssessmentTests {
         }
     }
 
-    @Test("the same observations give the same findings in one block or in eight", arguments: 0..<28 as Range<UInt64>)
+    @Test("the same observations give the same findings in one block or in eight", arguments: 0..<140 as Range<UInt64>)
     func blocks(seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)
         var whole = try ObservedTrial.observations()
@@ -79,6 +79,10 @@ struct AssessmentTests {
         {
             change(&whole)
             change(&blocks[random.below(8)])
+        }
+        // An interruption explains the unanswered reads of the block that it ends, so both belong to one block.
+        for place in blocks.indices where whole.isInterrupted && blocks[place].load?.finalReads == .unanswered {
+            blocks[place].isInterrupted = true
         }
         let one = whole.assessed
         let eight = try #require(Assessment.record(of: blocks, in: .init(of: one.plan, firstTrial: 1)))
