@@ -49,7 +49,7 @@ struct FaultEvidenceTests {
             engine.arguments = [
                 "-c", "until [ -s \(wish) ]; do sleep 0.05; done; exec env $(cat \(wish)) \(Self.server)",
             ]
-            try engine.run()
+            try engine.runWithSignals()
             defer { kill(engine.processIdentifier, SIGKILL) }
             let text = file(start: "echo HOST=$HOST PORT=$PORT > \(wish); sleep 600")
             let run = try await OwnSystem.run(text, "\(Self.load) --fault '500ms \(fault) 0'")
