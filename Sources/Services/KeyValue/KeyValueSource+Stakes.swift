@@ -25,3 +25,10 @@ extension LeanSource: WriteStakingSource {
         }
     }
 }
+
+extension KeyValueSource: RewritingSource {
+    package static func rewrites(options: WorkloadOptions) -> [KeyValueCommand] {
+        let kinds = options.mix.kinds
+        return kinds.contains("put") || kinds.contains("cas") ? firstWrites(options: options) : []
+    }
+}

@@ -10,6 +10,8 @@ protocol AnyServiceSession: AnyObject {
     /// The client of a script's first operation. The following clients send the others.
     var firstScriptClient: Int { get set }
     func sendScripted(_ place: Int, _ id: OperationID, at now: UInt64)
+    /// Nil unless this generator puts a lock service's promise at stake in faults.
+    func makeLockVisits() -> LockVisits?
     /// Ends a user's attempt in flight, if there is one, as that of a client that was killed.
     func abandonAttempt(of user: Int, at now: UInt64, in session: LoadSession)
     /// Reports the operations still in flight to the judge.

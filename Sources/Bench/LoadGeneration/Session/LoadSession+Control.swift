@@ -80,12 +80,20 @@ extension LoadSession {
         }
     }
 
-    /// Writes each key of a user's own store once more after faults, and then ends the load.
+    /// Writes each key of a user's own system once more after faults, or takes each lock, and then ends the load.
     ///
     /// A slow load tries a key too rarely to show that it has stayed read-only.
     func rewriteKeys(at now: UInt64) {
-        guard phase == .epilogue, plan.isUsersOwn, stakes != nil, insistsOnReads, !scripts.lacksAnswers, !isInterrupted
-        else { return end(now) }
+        guard phase == .epilogue, plan.isUsersOwn, insistsOnReads, !scripts.lacksAnswers, !isInterrupted else {
+            return end(now)
+        }
+        if let visits = service.makeLockVisits() {
+            return visits.run(at: now) { [unowned self] areGranted in
+                guard phase == .epilogue else { return }
+                lacksGrants = !areGranted
+                end(MonotonicClock.now())
+            }
+        }
         // A read that is answered later must not see these writes, which the history lacks.
         service.giveUpOperations(at: now, in: self)
         isRewriting = true

@@ -44,6 +44,8 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
     var divergence: String?
     /// Whether the history is complete, and the latest script is that of ``ScriptRunner/Part/rewrites``.
     var isRewriting = false
+    /// Whether ``LockVisits`` didn't get a lock.
+    var lacksGrants = false
     /// Whether the verdict depends on the reads after the load, so that all are sent, and those that fail tried again.
     var insistsOnReads = false
     var failure: TrialError?

@@ -116,7 +116,7 @@ extension LoadSession {
             issued: load.issued, mayHaveWritten: load.mayHaveWritten, serverErrors: serverErrors,
             unusedServers: driver.unusedServers, pausedHolder: pausedHolder,
             lacksFinalState: phase == .ended && (lacksFinalReads || (scripts.lacksAnswers && !isRewriting)),
-            hasFinalReads: hasFinalReads, lacksRewrites: isRewriting && scripts.lacksAnswers,
+            hasFinalReads: hasFinalReads, lacksRewrites: lacksGrants || (isRewriting && scripts.lacksAnswers),
             malformedAnswers: malformedAnswers + driver.errors.unreadAnswers,
             knowsWrites: service.knowsWrites, isStaking: stakes?.isPlacing(at: MonotonicClock.now()) == true,
             heldAcross: stakes?.heldAcross, divergence: divergence, overtime: recorder.overtime ?? [:])

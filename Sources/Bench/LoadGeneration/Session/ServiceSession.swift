@@ -254,17 +254,12 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
             case .pins: ProvidedService.Source.pins(options: plan.workload)
             case .finalReads: ProvidedService.Source.finalReads(of: places.lazy.map { self.work[Int($0)].source })
             case .epilogue: staked.map { $0.read } + ProvidedService.Source.epilogue(options: plan.workload)
-            case .rewrites: stakedWrites == nil ? [] : rewrites
+            case .rewrites: side?.rewrites ?? []
             }
         return scripted.count
     }
 
-    /// The writes before a load that reads, which reach each key.
-    private var rewrites: [Operation] {
-        var options = plan.workload
-        options.mix = (try? OperationMix(parsing: ProvidedService.defaultMix)) ?? options.mix
-        return ProvidedService.Source.prologue(options: options)
-    }
+    func makeLockVisits() -> LockVisits? { side?.makeLockVisits() }
 
     func sendScripted(_ place: Int, _ id: OperationID, at now: UInt64) {
         invoke(client(ofScripted: place), id, scripted[place], now)

@@ -56,7 +56,10 @@ final class SideRequests<ProvidedService: Service> {
                 nextLock &+= 1
                 return nextLock
             },
-            acquire: { [self] in acquire($0, from: source, user: $1, client: $2, then: $3) },
+            acquire: { [self] lock, user, client, then in
+                let makeSource = { source.init(stakedLock: lock, user: $0, options: plan.workload) }
+                acquire(from: makeSource, user: user, client: client, then: then)
+            },
             setAlarm: { [self] in session.loop.alarms.set(at: $0, $1) })
         // A rival that waits through a fault would cost the clients of a built-in system their connections.
         let mayHaveSplitBrain = plan.isUsersOwn && plan.nodes > 1
@@ -64,8 +67,26 @@ final class SideRequests<ProvidedService: Service> {
         return StakedLocks(plan, requests, rivals: rivals)
     }
 
+    /// The writes that show after faults that no key has stayed read-only.
+    var rewrites: [Operation] {
+        guard let source = ProvidedService.Source.self as? any RewritingSource.Type else { return [] }
+        return source.rewrites(options: session.plan.workload).compactMap { $0 as? Operation }
+    }
+
+    /// Nil if the service has no locks.
+    @inline(never) @_semantics("optimize.sil.specialize.generic.never")
+    func makeLockVisits() -> LockVisits? {
+        guard let source = ProvidedService.Source.self as? any LockStakingSource.Type else { return nil }
+        let plan = session.plan
+        return LockVisits(plan, setAlarm: { [self] in session.loop.alarms.set(at: $0, $1) }) {
+            [self] lock, client, then in
+            let makeSource = { source.init(loadLock: lock, user: $0, options: plan.workload) }
+            acquire(from: makeSource, user: StakedLock.users, client: client, then: then)
+        }
+    }
+
     private func acquire(
-        _ lock: UInt16, from type: any LockStakingSource.Type, user: Int, client turn: Int,
+        from makeSource: (_ owner: Int) -> any LockStakingSource, user: Int, client turn: Int,
         then: @escaping (StakedLock.Release?, UInt64) -> Void
     ) {
         let plan = session.plan
@@ -74,8 +95,7 @@ final class SideRequests<ProvidedService: Service> {
         let client = spared.isEmpty ? turn % all.count : spared[turn % spared.count]
         // The users of the load and of scripts have the lower numbers.
         let owner = (plan.inFlight + 1 + user) * plan.clients + client
-        guard var source = type.init(stakedLock: lock, user: owner, options: plan.workload) as? ProvidedService.Source
-        else {
+        guard var source = makeSource(owner) as? ProvidedService.Source else {
             preconditionFailure("the type is that of the service's source")
         }
         let (operation, note) = source.nextNoted()

@@ -29,6 +29,8 @@ final class StakedLock {
     private static let holdNanoseconds = UInt64.milliseconds(1)
     /// The holder and the late rival of each slot have the numbers below.
     private static let firstEarlyUser = 2 * StakedLocks.mostAtOnce
+    /// The number of users that all staked locks may have on one client.
+    static let users = 3 * StakedLocks.mostAtOnce
 
     /// Chooses its users. No other lock may have them until this one is idle.
     let slot: Int

@@ -20,9 +20,15 @@ struct Evidence {
         let gaps = [
             doubt(aboutMalformedAnswers: load.malformedAnswers), unreadWrites(load), servers.blindSpots.first, lostNode,
             missedFault, unansweredKind(load), lostService, unstakedFault(load), shortLease(load), load.divergence,
-            load.lacksRewrites ? "some keys took no write after the faults" : nil,
+            stuckKey(load),
         ]
         return gaps.compactMap(\.self).first
+    }
+
+    private func stuckKey(_ load: LoadObservation) -> String? {
+        guard load.lacksRewrites else { return nil }
+        let isLock = record.plan.family == .locks
+        return isLock ? "a lock was never granted again after the faults" : "some keys took no write after the faults"
     }
 
     private var missedFault: String? {

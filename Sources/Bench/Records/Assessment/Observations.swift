@@ -74,7 +74,7 @@ package struct LoadObservation: Sendable {
     /// The positions of the faults across which a lock was held and then asked for; nil if no lock must outlast them.
     package var heldAcross: Set<Int>?
     package var finalReads = FinalReads.unanswered
-    /// Whether a key took no write when each was written once more after the faults.
+    /// Whether a key took no write, or a lock wasn't granted, when each was tried once more after the faults.
     package var lacksRewrites = false
     /// How the final reads of an eventually consistent store differed from each other, or from its writes.
     package var divergence: String?

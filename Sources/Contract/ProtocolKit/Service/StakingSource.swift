@@ -14,6 +14,15 @@ package protocol LockStakingSource: OperationSource {
     /// A user that takes only one lock, which the load never does. The follow-up of a grant is its release.
     init(stakedLock number: UInt16, user: Int, options: WorkloadOptions)
 
+    /// The same for one of the load's own locks, by its position among them.
+    init(loadLock position: Int, user: Int, options: WorkloadOptions)
+
     /// Whether a lock must stay held although its holder has lost the connection.
     static func outlastsConnections(_ promise: any ServicePromise) -> Bool
+}
+
+/// The source of a load that can write each of its keys once more after faults.
+package protocol RewritingSource: OperationSource {
+    /// A write to each of the first 1,000 keys; empty if the load writes none.
+    static func rewrites(options: WorkloadOptions) -> [Operation]
 }

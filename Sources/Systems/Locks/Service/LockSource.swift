@@ -118,11 +118,16 @@ extension LockSource: LockStakingSource {
     }
 
     package init(stakedLock number: UInt16, user: Int, options: WorkloadOptions) {
+        self.init(loadLock: 0, user: user, options: options)
+        firstLock = Self.firstStakedLock(of: options) &+ UInt32(number)
+    }
+
+    package init(loadLock position: Int, user: Int, options: WorkloadOptions) {
         var single = options
         single.keys = .uniform
         single.keyCount = 1
         self.init(user: user, users: user + 1, options: single)
-        firstLock = Self.firstStakedLock(of: options) &+ UInt32(number)
+        firstLock += UInt32(position)
         takings = [(.waiting, 1)]
         writeShare = 0
         renewalShare = 0

@@ -136,3 +136,35 @@ public struct TransactionSource: OperationSource {
         }
     }
 }
+
+extension TransactionSource: RewritingSource {
+    private static let mostRewrites = 1_000
+    /// The highest number that a written value has room for, which no user of a load has.
+    private static let rewritingUser = 1 << 18 - 1
+
+    package static func rewrites(options: WorkloadOptions) -> [TransactionPlan] {
+        let kinds = options.mix.kinds.compactMap(TransactionKind.init)
+        let readsOnly = (options.transaction ?? TransactionShape()).readPercent == 100
+        let writing = kinds.filter { $0 == .bank || $0 == .writeSkew || ($0 != .bankAudit && !readsOnly) }
+        return KeySpace.allCases.filter(writing.map(KeySpace.init).contains).flatMap { space in
+            let first = space.firstKey(in: options)
+            return (0..<min(mostRewrites, space.count(in: options))).map { index in
+                var plan = rewrite(of: first + Int64(index), in: space)
+                plan.origin = (rewritingUser, index)
+                return plan
+            }
+        }
+    }
+
+    private static func rewrite(of key: Int64, in space: KeySpace) -> TransactionPlan {
+        let read = TransactionPlan.Step(action: .read, key: key)
+        let write = TransactionPlan.Step(action: .write, key: key)
+        switch space {
+        case .list: return TransactionPlan(kind: .listAppend, steps: [.init(action: .append, key: key)])
+        case .register: return TransactionPlan(kind: .ycsb, steps: [read, write])
+        case .account:
+            let steps = [read, .init(action: .read, key: key ^ 1), write, .init(action: .write, key: key ^ 1)]
+            return TransactionPlan(kind: .bank, steps: steps)
+        }
+    }
+}

@@ -6,6 +6,7 @@ It tells the lie in $LIE at every $EVERY-th chance, but never to the self-test.
 import json
 import os
 import re
+import signal
 import socket
 import ssl
 import struct
@@ -25,6 +26,19 @@ is_blind = False
 if LIE in ("blind", "no-return"):
     is_blind = os.path.exists(os.environ["DATA"] + "/started")
     open(os.environ["DATA"] + "/started", "w").close()
+
+# This lie begins after a pause. It refuses the first lock or key of the load, and no other.
+was_paused = threading.Event()
+signal.signal(signal.SIGCONT, lambda *_: was_paused.set())
+first_names = []
+
+
+def is_stuck(name):
+    if LIE != "stuck" or re.search(r"p\d+$", str(name)):
+        return False
+    if not first_names:
+        first_names.append(name)
+    return was_paused.is_set() and name == first_names[0]
 
 
 def lies(name, key=""):
@@ -70,7 +84,7 @@ def serve_lock(kind, name, request):
     owner, end = locks.get(name, (None, 0))
     if kind == "release":
         return {} if owner == request["owner"] and locks.pop(name) else error(22)
-    if time.monotonic() < end and not lies("double-grant", name):
+    if is_stuck(name) or (time.monotonic() < end and not lies("double-grant", name)):
         return error(22)
     locks[name] = (request["owner"], time.monotonic() + int(request["lease_ms"]) / 1000)
     counts["tokens"] += 1
@@ -81,6 +95,8 @@ def serve_transaction(steps):
     if is_blind and any(step[0] == "r" for step in steps):
         return error(30)
     if steps[0][1] >> 28 & 3 != 3 and any(step[0] != "r" for step in steps) and lies("no-commit"):
+        return error(30)
+    if any(action != "r" and key >> 28 & 3 != 3 and is_stuck(key) for action, key, _ in steps):
         return error(30)
     for step in steps:
         action, key, value = step

@@ -1,0 +1,31 @@
+import Records
+import Testing
+import Tier
+
+@Suite("One key or lock that is stuck after a fault", .serialized)
+struct StuckKeyTests {
+    private static let services = [
+        ("lock", "a lock was never granted again"), ("transactions", "some keys took no write"),
+        ("txn-rw-register", "some keys took no write"),
+    ]
+
+    /// The load is too slow to try any key twice.
+    private func run(_ service: String, lie: String) async throws -> RealRun {
+        let load = "--key-count 200 --rate 10 --warm-up 0s --duration 2s --timeout 1s"
+        let lease = service == "lock" ? "--lease 1s" : ""
+        let pause = "--fault '700ms pause 0' --fault '900ms resume 0'"
+        return try await OwnSystem(service: service, lie: lie).run("\(load) \(lease) \(pause)")
+    }
+
+    @Test("it leaves the run without a verdict", arguments: Tier.sample(2, of: services))
+    func stuck(service: String, reason: String) async throws {
+        let run = try await run(service, lie: "stuck")
+        #expect(run.records.first?.verdict.reason?.contains(reason) == true, "\(run.result.testDescription)")
+    }
+
+    @Test("the same server without it is correct", arguments: Tier.sample(1, of: services.map(\.0)))
+    func honest(service: String) async throws {
+        let run = try await run(service, lie: "none")
+        #expect(run.records.first?.verdict.isCorrect == true, "\(run.result.testDescription)")
+    }
+}
