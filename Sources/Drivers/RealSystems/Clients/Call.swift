@@ -87,6 +87,17 @@ final class Call<Value>: Pending {
         super.init(hub, started: started)
     }
 
+    /// A call whose value doesn't matter. It answers the other call with true, or fails it.
+    convenience init(passingSuccessTo other: Call<Bool>) {
+        self.init(other.hub, started: other.started) { outcome in
+            switch outcome {
+            case .success: other.answer(true)
+            case .failure(let failure): other.fail(failure)
+            }
+        }
+        other.onFailure = { [self] _ in expire() }
+    }
+
     func answer(_ value: Value) {
         guard finish() else { return }
         hub.answerSource.node = if case .node(let node) = destination { Int32(node) } else { AnswerLog.unknown }

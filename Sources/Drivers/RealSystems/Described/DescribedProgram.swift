@@ -96,6 +96,8 @@ extension SystemSetup {
 struct LentServers: Sendable {
     let servers: any ServerGroup
     let admit: @Sendable (Control) throws -> Void
+    /// Sends an operation of the driver's service through a new client. The call gets true for any answer.
+    let perform: @Sendable (_ operation: any Sendable, Seat, Call<Bool>) -> Void
 }
 
 extension RealSystem {
@@ -111,7 +113,16 @@ extension RealSystem {
             return try (ServerURL.isOwn(scheme) ? Program.addressRules : .usual).read(address)
         }
         let servers = try product.servers(at: urls, request.connecting(to: try urls.map { try $0.stored() }))
-        return LentServers(servers: servers) { try product.admit(nil, to: servers, $0) }
+        return LentServers(servers: servers) {
+            try product.admit(nil, to: servers, $0)
+        } perform: { operation, seat, call in
+            guard let operation = operation as? ProvidedService.Operation else {
+                preconditionFailure("the driver was chosen by the file's service")
+            }
+            var settings = DriverSettings(loop: seat.hub.loop, addresses: servers.endpoints.map(\.address))
+            settings.keyPrefix = request.plan.workload.keyPrefix
+            makeClients([seat], of: servers, settings)[0](operation, Call(passingSuccessTo: call))
+        }
     }
 
     @inline(never) @_semantics("optimize.sil.specialize.generic.never")

@@ -1,5 +1,7 @@
 import ByteCoding
 import Harness
+import KeyValue
+import Locks
 import LoopbackRuntime
 import Measurement
 import ProtocolKit
@@ -11,13 +13,15 @@ extension DescribedServers {
         case read = "reads"
         case write = "writes"
         case acquire = "requests for locks"
+        /// Only a built-in driver has it.
+        case status = "requests for its status"
     }
 
     /// What is known about the nodes' own service in a trial with faults.
     struct Rejoining: Sendable {
-        /// The requests that every node served before the load. Only the leader may serve the others.
-        var servedEverywhere: [Probe] = []
-        /// Says which node didn't serve one of those after the faults; nil if all did.
+        /// The nodes that served each request before the load. Only the leader may serve some.
+        var servedBefore: [(probe: Probe, nodes: [Int])] = []
+        /// Says which node didn't serve one of those after the faults; nil if enough did.
         var absence: String?
     }
 
@@ -25,51 +29,90 @@ extension DescribedServers {
     private var expectsAllNodes: Bool {
         let faults = request.plan.faults.compactMap(\.form)
         let staysDown = faults.count { $0.killedNode != nil } > faults.count(where: \.isRestart)
-        return layout != nil && lent == nil && endpoints.count > 1 && !faults.isEmpty && !staysDown
+        return layout != nil && endpoints.count > 1 && !faults.isEmpty && !staysDown
     }
 
-    /// Notes before the load which requests every node serves.
+    private var probes: [Probe] {
+        let status = lent == nil ? [] : [Probe.status]
+        switch system.file.service {
+        case .store: return [.read, .write] + status
+        case .lock: return [.acquire] + status
+        // The built-in driver of transactions uses one node only.
+        case .lists, .registers: return lent == nil ? [.read, .write] : status
+        }
+    }
+
+    /// Notes before the load which nodes serve each request.
     func surveyNodes(_ control: Control) {
         guard expectsAllNodes else { return }
-        let probes: [Probe] = system.file.service == .lock ? [.acquire] : [.read, .write]
-        let served = probes.filter { probe in
-            firstNode(failing: probe, Patience(nanoseconds: .seconds(1), isCancelled: control.isCancelled), control)
-                == nil
+        for probe in probes {
+            let asked = endpoints.indices.filter { probe != .write || deputies.value[$0] == nil }
+            let patience = Patience(nanoseconds: .seconds(1), isCancelled: control.isCancelled)
+            var serving = nodes(serving: probe, among: asked, control)
+            while serving.count < asked.count, !patience.isOver {
+                Pause.milliseconds(50)
+                serving = nodes(serving: probe, among: asked, control)
+            }
+            rejoining.update { $0.servedBefore.append((probe, serving)) }
         }
-        rejoining.update { $0.servedEverywhere = served }
     }
 
-    /// Waits after the load until every node serves those requests again.
+    /// Waits after the load until as many nodes serve each request again. They may have changed roles.
     func awaitNodes(_ control: Control) {
         let patience = Patience(nanoseconds: system.file.startNanoseconds, isCancelled: control.isCancelled)
-        for probe in rejoining.value.servedEverywhere {
-            guard let node = firstNode(failing: probe, patience, control), !control.isCancelled() else { continue }
+        for (probe, before) in rejoining.value.servedBefore where before.count > 1 {
+            var failing = Array(endpoints.indices)
+            var areEnough: Bool { endpoints.count - failing.count >= before.count }
+            while true {
+                let serving = nodes(serving: probe, among: failing, control)
+                failing.removeAll(where: serving.contains)
+                if areEnough || patience.isOver || (try? check()) == nil { break }
+                Pause.milliseconds(50)
+            }
+            guard !areEnough, !control.isCancelled(), let node = before.first(where: failing.contains) else { continue }
             let absence = "node \(node) served \(probe.rawValue) before the faults, and none after them"
             return rejoining.update { $0.absence = absence }
         }
     }
 
-    private func firstNode(failing probe: Probe, _ patience: Patience, _ control: Control) -> Int? {
-        var left = Array(endpoints.indices)
-        while true {
-            let outcomes = control.askEach(left, within: .seconds(1)) { [self] node, seat, call in
-                carrier(for: seat, home: node, isOfLoad: false).send(request(for: probe), call, then: call.answer)
+    /// Asks each node once. A node may take as long as the load would wait, so that a slow one isn't left out.
+    private func nodes(serving probe: Probe, among nodes: [Int], _ control: Control) -> [Int] {
+        // Each look has another key, since one key may lie in a shard that is down.
+        let key = Int.random(in: 50..<100)
+        let limit = min(max(request.plan.timeoutNanoseconds, .seconds(3)), .seconds(10))
+        let outcomes = control.askEach(nodes, within: limit) { [self] (node, seat, call: Call<Bool>) in
+            if let lent { return send(probe, key: key, to: node, of: lent, seat, call) }
+            carrier(for: seat, home: node, isOfLoad: false).send(request(for: probe, key: key), call) {
+                call.answer(Self.isServed(probe, by: $0))
             }
-            left = zip(left, outcomes).filter { !Self.isServed(probe, by: try? $1.get()) }.map(\.0)
-            guard !left.isEmpty, !patience.isOver, (try? check()) != nil else { return left.first }
-            Pause.milliseconds(50)
         }
+        return zip(nodes, outcomes).filter { (try? $1.get()) == true }.map(\.0)
     }
 
     /// A missing key and a busy lock are answers too, but an aborted write isn't.
-    private static func isServed(_ probe: Probe, by reply: Reply?) -> Bool {
+    private static func isServed(_ probe: Probe, by reply: Reply) -> Bool {
         if case .done = reply { return true }
-        return reply != nil && probe != .write
+        return probe != .write
     }
 
-    private func request(for probe: Probe) -> Request {
-        // One key may lie in a shard that is down, which says nothing about the node.
-        let name = Bytes("p\(Int.random(in: 50..<100))")
+    /// Uses a client of the built-in driver that can reach only one node.
+    private func send(_ probe: Probe, key: Int, to node: Int, of lent: LentServers, _ seat: Seat, _ call: Call<Bool>) {
+        let name = Bytes((request.plan.workload.keyPrefix ?? "") + "p\(key)")
+        seat.cut(from: endpoints.indices.filter { $0 != node })
+        switch probe {
+        case .status: lent.servers.status(of: node, seat, Call(passingSuccessTo: call))
+        case .read: lent.perform(KeyValueCommand.get(key: name), seat, call)
+        case .write: lent.perform(KeyValueCommand.put(key: name, value: values.sample(1)), seat, call)
+        case .acquire:
+            // The lock isn't released, so each request has another.
+            let (lock, user) = (UInt16.random(in: 1 << 15 ... .max), Int.random(in: 1 << 20..<1 << 21))
+            var source = LockSource(stakedLock: lock, user: user, options: request.plan.workload)
+            lent.perform(source.next(), seat, call)
+        }
+    }
+
+    private func request(for probe: Probe, key number: Int) -> Request {
+        let name = Bytes("p\(number)")
         switch system.file.service {
         case .store: return probe == .read ? Request(.get, name) : Request(.put, name, value: values.sample(1))
         case .lists, .registers:

@@ -114,7 +114,8 @@ final class DescribedServers: ServerGroup {
     func prepare(_ control: Control) throws {
         if let lent {
             try lent.admit(control)
-            return try lent.servers.prepare(control)
+            try lent.servers.prepare(control)
+            return surveyNodes(control)
         }
         try startAdapters()
         // The members of a managed cluster are asked again until they are ready.

@@ -40,11 +40,26 @@ struct ReplicaRecoveryTests {
                 ("no-repair", crash, "the nodes disagreed"),
                 ("read-only", crash, "node 0 served writes before the faults, and none after them"),
                 ("no-rejoin", crash, "node 0 served reads before the faults, and none after them"),
+                ("slow-no-rejoin", crash, "node 0 served reads before the faults, and none after them"),
                 ("read-only-key", slowCrash, "after "),
                 ("read-only-keys", crash, "after 'restart 0'"),
             ]))
     func flawed(flaw: String, flags: String, reason: String) async throws {
         let run = try await run(flaw: flaw, flags)
         #expect(run.records.first?.verdict.reason?.contains(reason) == true, "\(run.result.testDescription)")
+    }
+
+    @Test(
+        "with a built-in driver, a restarted node must serve too",
+        arguments: Tier.sample(1, of: [("key-value", "reads"), ("lock", "requests for locks")]))
+    func builtInDriver(service: String, requests: String) async throws {
+        let example = Command.package.appendingPathComponent("Documentation/examples/systems/etcd.yaml")
+        let stub = #"if [ -e "$DATA/etcd" ]; then exec python3 -m http.server --bind $HOST $PORT; fi; exec etcd"#
+        let text = try String(contentsOf: example, encoding: .utf8)
+            .replacing("service: key-value", with: "service: \(service)\nstart-timeout: 12s")
+            .replacing("  etcd --name", with: "  \(stub) --name")
+        let run = try await OwnSystem.run(text, "--warm-up 0s \(Self.slowCrash)")
+        let reason = run.records.first?.verdict.reason
+        #expect(reason?.contains("served \(requests) before the faults") == true, "\(run.result.testDescription)")
     }
 }

@@ -4,6 +4,7 @@ $FLAW is one of these:
     none
     no-repair      a write that a replica has missed is never sent again
     no-rejoin      a restarted replica refuses all clients
+    slow-no-rejoin the same, and before that it takes 1.2 s for each read of a probe
     read-only      a restarted replica refuses all writes
     read-only-keys after a restart, all replicas refuse the writes of half of the keys
     read-only-key  the same for one key
@@ -12,6 +13,7 @@ $FLAW is one of these:
 import http.client
 import json
 import os
+import re
 import threading
 import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -66,8 +68,10 @@ class Handler(BaseHTTPRequestHandler):
         self.answer(200)
 
     def do_GET(self):
-        if FLAW == "no-rejoin" and is_restarted:
+        if FLAW.endswith("no-rejoin") and is_restarted:
             return self.answer(503)
+        if FLAW == "slow-no-rejoin" and os.environ["ID"] == "0" and re.search(r"p[5-9]\d$", self.path):
+            time.sleep(1.2)
         return self.answer(200, values[self.path][1]) if self.path in values else self.answer(404)
 
     def do_PUT(self):
