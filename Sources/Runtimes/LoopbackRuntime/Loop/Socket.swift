@@ -71,6 +71,19 @@ package enum Socket {
         return nil
     }
 
+    /// Whether any server could bind an address: by TCP, even without `SO_REUSEADDR`, and by UDP.
+    package static func isUnused(_ address: SocketAddress) -> Bool {
+        [SOCK_STREAM, SOCK_DGRAM].allSatisfy { kind in
+            let status = address.withSockaddr { name, length in
+                let fd = socket(Int32(name.pointee.sa_family), Int32(kind.rawValue | SOCK_CLOEXEC.rawValue), 0)
+                guard fd >= 0 else { return -1 }
+                defer { close(fd) }
+                return bind(fd, name, length)
+            }
+            return status == 0
+        }
+    }
+
     /// Waits up to five seconds until no socket listens at an address.
     ///
     /// A closed listener lives on while another thread starts a child process, which has a copy of it until `exec`.
