@@ -1,30 +1,51 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-// The folders of `Sources` and `Tests`, from the lowest layer up. Imports go downwards only.
-let layers: KeyValuePairs = [
-    "Base": [
-        "CLinux", "CJemalloc", "CZlib", "CClientLibraries", "CCrypto", "CSeccomp", "CKeeper", "ByteCoding",
-        "Measurement",
-        "Statistics", "UserText", "Workload", "RESP",
-    ],
-    "Contract": ["Variants", "Verification", "Isolation", "ProtocolKit"],
-    "Services": ["KeyValue"],
-    "Systems": [
-        "Replication", "ThreadLocks", "Placement", "Consensus", "Locks", "LockServices", "Commit", "Transactions",
-        "Routing", "Ledgers", "Database", "FileSystem",
-    ],
-    "Runtimes": ["Simulation", "LoopbackRuntime", "Migration", "Ranks"],
-    "Bench": ["Records", "LoadGeneration", "Harness", "Analysis", "Reporting", "Gates"],
-    "Drivers": ["RealSystems"],
-    "Catalogue": [
-        "ConsensusRuntimes", "LockRuntimes", "LockServiceRuntimes", "CommitRuntimes", "TransactionRuntimes",
-        "RoutingRuntimes", "LedgerRuntimes", "DatabaseRuntimes", "FileSystemRuntimes", "Systems",
-    ],
-    "Tools": ["Torture", "CoordbenchCommand", "coordbench", "FuzzTargets"],
+// `Tests/run` sets the first of these, and `.ci/run` also the second. A user's newer compiler may have new warnings.
+let isTestBuild = Context.environment["COORDBENCH_TEST_BUILD"] == "1"
+let isStrict = Context.environment["COORDBENCH_STRICT"] == "1"
+
+// One LLVM module for each target saves copies of shared functions. The verifiers check the compiler, not the program.
+let quick = [
+    "-no-emit-module-separately-wmo", "-Xfrontend", "-enable-single-module-llvm-emission", "-Xfrontend",
+    "-disable-llvm-verify", "-Xfrontend", "-sil-verify-none",
 ]
 
-// Imports must match the dependency lists.
+// Protocol, runtime and load generator are modules of their own, and a step is only fast when it is optimised across
+// them. Checks of exclusive access would cost a tenth of the throughput; debug builds and tests keep them.
+// `Benchmarks/run` passes -Onone for the sake of other packages' code, and only a flag of the frontend overrides that.
+// With type layouts, a large value is copied and destroyed through its type's metadata.
+let speed = [
+    "-Xfrontend", "-O", "-cross-module-optimization", "-enforce-exclusivity=unchecked", "-Xfrontend",
+    "-disable-type-layout",
+]
+
+/// The settings of a test target. `Tests/run` optimises some, and keeps their assertions.
+func testSettings(isOptimised: Bool) -> [SwiftSetting] {
+    guard isTestBuild else { return [] }
+    let whole = ["-whole-module-optimization", "-disable-batch-mode", "-num-threads", "2"] + quick
+    let checked = ["-Osize", "-cross-module-optimization", "-assert-config", "Debug"]
+    return [.unsafeFlags(whole + (isOptimised ? checked : []), .when(configuration: .debug))]
+}
+
+/// The settings of a module. Since Swift 6.2, a package with such flags can be a dependency.
+func settings(release flags: [String], isOptimisedInTests: Bool) -> [SwiftSetting] {
+    [.unsafeFlags(flags + quick, .when(configuration: .release))] + testSettings(isOptimised: isOptimisedInTests)
+        + (isStrict ? [.treatAllWarnings(as: .error)] : [])
+}
+
+/// Code that runs during a trial's window.
+let timed = settings(release: speed, isOptimisedInTests: true)
+/// The same, where optimising for the tests would take longer than it saves.
+let timedInRelease = settings(release: speed, isOptimisedInTests: false)
+/// Drivers spend their time in the kernel, and inlining their many closures would double their build.
+let drivers = settings(release: ["-Xfrontend", "-Osize", "-enforce-exclusivity=unchecked"], isOptimisedInTests: false)
+/// Code that is never timed isn't optimised, which shortens the build.
+let untimed = settings(release: ["-Onone"], isOptimisedInTests: false)
+let tests = testSettings(isOptimised: false)
+let optimisedTests = testSettings(isOptimised: true)
+
+// The folders of `Sources` are layers; see Documentation/architecture.md. Imports must match the dependency lists.
 let package = Package(
     name: "coordbench",
     products: [
@@ -55,125 +76,151 @@ let package = Package(
         .package(url: "https://github.com/jpsim/Yams", from: "6.0.0"),
     ],
     targets: [
-        .target(name: "CLinux"),
-        .target(name: "CKeeper"),
-        .systemLibrary(name: "CJemalloc", pkgConfig: "jemalloc", providers: [.apt(["libjemalloc-dev"])]),
-        .systemLibrary(name: "CZlib", providers: [.apt(["zlib1g-dev"])]),
-        .systemLibrary(name: "CClientLibraries", providers: [.apt(["libnghttp2-dev", "libpq-dev", "libssl-dev"])]),
-        .systemLibrary(name: "CCrypto", providers: [.apt(["libssl-dev"])]),
-        .systemLibrary(name: "CSeccomp"),
-        .target(name: "ByteCoding", dependencies: ["CLinux"]),
-        .target(name: "Measurement", dependencies: ["CLinux"]),
-        .target(name: "Statistics"),
-        .target(name: "UserText"),
-        .target(name: "Workload", dependencies: ["UserText"]),
-        .target(name: "Verification", dependencies: ["UserText"]),
-        .target(name: "Isolation", dependencies: ["UserText", "Verification"]),
-        .target(name: "RESP", dependencies: ["ByteCoding"]),
-        .target(name: "Variants"),
+        .target(name: "CLinux", path: "Sources/Base/CLinux"),
+        .target(name: "CKeeper", path: "Sources/Base/CKeeper"),
+        .systemLibrary(
+            name: "CJemalloc", path: "Sources/Base/CJemalloc", pkgConfig: "jemalloc",
+            providers: [.apt(["libjemalloc-dev"])]),
+        .systemLibrary(name: "CZlib", path: "Sources/Base/CZlib", providers: [.apt(["zlib1g-dev"])]),
+        .systemLibrary(
+            name: "CClientLibraries", path: "Sources/Base/CClientLibraries",
+            providers: [.apt(["libnghttp2-dev", "libpq-dev", "libssl-dev"])]),
+        .systemLibrary(name: "CCrypto", path: "Sources/Base/CCrypto", providers: [.apt(["libssl-dev"])]),
+        .systemLibrary(name: "CSeccomp", path: "Sources/Base/CSeccomp"),
+        .target(name: "ByteCoding", dependencies: ["CLinux"], path: "Sources/Base/ByteCoding", swiftSettings: timed),
+        .target(name: "Measurement", dependencies: ["CLinux"], path: "Sources/Base/Measurement", swiftSettings: timed),
+        .target(name: "Statistics", path: "Sources/Base/Statistics", swiftSettings: timed),
+        .target(name: "UserText", path: "Sources/Base/UserText", swiftSettings: timedInRelease),
+        .target(name: "Workload", dependencies: ["UserText"], path: "Sources/Base/Workload", swiftSettings: timed),
+        .target(
+            name: "Verification", dependencies: ["UserText"], path: "Sources/Contract/Verification",
+            swiftSettings: timed),
+        .target(
+            name: "Isolation", dependencies: ["UserText", "Verification"], path: "Sources/Contract/Isolation",
+            swiftSettings: timedInRelease),
+        .target(name: "RESP", dependencies: ["ByteCoding"], path: "Sources/Base/RESP", swiftSettings: timed),
+        .target(name: "Variants", path: "Sources/Contract/Variants", swiftSettings: timedInRelease),
         .target(
             name: "ProtocolKit",
-            dependencies: ["ByteCoding", "RESP", "UserText", "Variants", "Verification", "Workload"]),
+            dependencies: ["ByteCoding", "RESP", "UserText", "Variants", "Verification", "Workload"],
+            path: "Sources/Contract/ProtocolKit", swiftSettings: timed),
         .target(
-            name: "KeyValue", dependencies: ["ByteCoding", "RESP", "ProtocolKit", "Workload", "Verification"]),
+            name: "KeyValue", dependencies: ["ByteCoding", "RESP", "ProtocolKit", "Workload", "Verification"],
+            path: "Sources/Services/KeyValue", swiftSettings: timed),
         .target(
-            name: "Replication", dependencies: ["ByteCoding", "ProtocolKit", "Verification", "Workload"]),
-        .target(name: "ThreadLocks", dependencies: ["CLinux", "Variants", "Workload"]),
-        .target(name: "Placement", dependencies: ["ProtocolKit", "Workload"]),
+            name: "Replication", dependencies: ["ByteCoding", "ProtocolKit", "Verification", "Workload"],
+            path: "Sources/Systems/Replication", swiftSettings: timed),
+        .target(
+            name: "ThreadLocks", dependencies: ["CLinux", "Variants", "Workload"], path: "Sources/Systems/ThreadLocks",
+            swiftSettings: timedInRelease),
+        .target(
+            name: "Placement", dependencies: ["ProtocolKit", "Workload"], path: "Sources/Systems/Placement",
+            swiftSettings: timed),
         .target(
             name: "Consensus",
             dependencies: [
                 "ByteCoding", "RESP", "ProtocolKit", "KeyValue", "Placement", "Replication", "Workload", "Verification",
-            ]),
-        .target(name: "Locks", dependencies: ["ByteCoding", "RESP", "ProtocolKit", "Workload", "Verification"]),
+            ], path: "Sources/Systems/Consensus", swiftSettings: timed),
+        .target(
+            name: "Locks", dependencies: ["ByteCoding", "RESP", "ProtocolKit", "Workload", "Verification"],
+            path: "Sources/Systems/Locks", swiftSettings: timed),
         // Locks that build on a replicated service or on several servers.
         .target(
             name: "LockServices",
             dependencies: [
                 "ByteCoding", "Consensus", "KeyValue", "Locks", "ProtocolKit", "RESP", "Replication", "Verification",
                 "Workload",
-            ]),
-        .target(name: "Commit", dependencies: ["ByteCoding", "RESP", "ProtocolKit", "Workload", "Verification"]),
+            ], path: "Sources/Systems/LockServices", swiftSettings: timed),
+        .target(
+            name: "Commit", dependencies: ["ByteCoding", "RESP", "ProtocolKit", "Workload", "Verification"],
+            path: "Sources/Systems/Commit", swiftSettings: timed),
         .target(
             name: "Transactions",
-            dependencies: ["ByteCoding", "Isolation", "ProtocolKit", "RESP", "Verification", "Workload"]),
+            dependencies: ["ByteCoding", "Isolation", "ProtocolKit", "RESP", "Verification", "Workload"],
+            path: "Sources/Systems/Transactions", swiftSettings: timed),
         .target(
             name: "Database",
             dependencies: [
                 "ByteCoding", "Isolation", "KeyValue", "ProtocolKit", "RESP", "Replication", "Transactions",
                 "Verification", "Workload",
-            ]),
+            ], path: "Sources/Systems/Database", swiftSettings: timed),
         // Placement at work: load balancers, a store that moves its data, and distributed hash tables.
         .target(
             name: "Routing",
             dependencies: [
                 "ByteCoding", "KeyValue", "Placement", "ProtocolKit", "RESP", "Replication", "Verification", "Workload",
-            ]),
+            ], path: "Sources/Systems/Routing", swiftSettings: timed),
         .target(
             name: "FileSystem",
             dependencies: [
                 "ByteCoding", "Consensus", "Placement", "ProtocolKit", "RESP", "Replication", "Verification",
                 "Workload",
-            ]),
+            ], path: "Sources/Systems/FileSystem", swiftSettings: timed),
         .target(
             name: "Ledgers",
             dependencies: [
                 "ByteCoding", "CCrypto", "KeyValue", "ProtocolKit", "RESP", "Replication", "Verification", "Workload",
-            ]),
+            ], path: "Sources/Systems/Ledgers", swiftSettings: timed),
         .target(
             name: "Simulation",
-            dependencies: ["RESP", "ByteCoding", "Measurement", "ProtocolKit", "Workload", "Verification"]),
+            dependencies: ["RESP", "ByteCoding", "Measurement", "ProtocolKit", "Workload", "Verification"],
+            path: "Sources/Runtimes/Simulation", swiftSettings: timed),
         .target(
             name: "LoopbackRuntime",
-            dependencies: ["ByteCoding", "CLinux", "Measurement", "ProtocolKit", "RESP", "UserText", "Workload"]),
+            dependencies: ["ByteCoding", "CLinux", "Measurement", "ProtocolKit", "RESP", "UserText", "Workload"],
+            path: "Sources/Runtimes/LoopbackRuntime", swiftSettings: timed),
         // Brings the data folders of released revisions to the current format.
-        .target(name: "Migration", dependencies: ["ByteCoding", "LoopbackRuntime", "ProtocolKit", "RESP"]),
+        .target(
+            name: "Migration", dependencies: ["ByteCoding", "LoopbackRuntime", "ProtocolKit", "RESP"],
+            path: "Sources/Runtimes/Migration", swiftSettings: untimed),
         // The messages, clocks and addresses of the ranks of an MPI job.
-        .target(name: "Ranks", dependencies: ["ByteCoding", "LoopbackRuntime", "Measurement"]),
+        .target(
+            name: "Ranks", dependencies: ["ByteCoding", "LoopbackRuntime", "Measurement"],
+            path: "Sources/Runtimes/Ranks", swiftSettings: timedInRelease),
         .target(
             name: "Records",
             dependencies: [
                 "ByteCoding", "CZlib", "Measurement", "ProtocolKit", "Statistics", "UserText", "Verification",
                 "Workload",
-            ]),
+            ], path: "Sources/Bench/Records", swiftSettings: untimed),
         // The timed part of a trial. `Harness` plans trials and looks after their servers.
         .target(
             name: "LoadGeneration",
             dependencies: [
                 "ByteCoding", "LoopbackRuntime", "Measurement", "ProtocolKit", "Ranks", "Records", "Simulation",
                 "UserText", "Verification", "Workload",
-            ]),
+            ], path: "Sources/Bench/LoadGeneration", swiftSettings: timed),
         .target(
             name: "Harness",
             dependencies: [
                 "ByteCoding", "CKeeper", "LoadGeneration", "LoopbackRuntime", "Measurement", "Migration", "Placement",
                 "ProtocolKit", "RESP", "Ranks", "Records", "Simulation", "ThreadLocks", "UserText", "Verification",
                 "Workload", .product(name: "Yams", package: "Yams"),
-            ]),
+            ], path: "Sources/Bench/Harness", swiftSettings: untimed),
 
         .target(
             name: "Torture",
             dependencies: [
                 "ByteCoding", "Harness", "KeyValue", "LoadGeneration", "LoopbackRuntime", "Measurement", "ProtocolKit",
                 "RESP", "Records", "Verification", "Workload",
-            ]),
+            ], path: "Sources/Tools/Torture", swiftSettings: untimed),
         .target(
             name: "Analysis",
             dependencies: [
                 "Measurement", "ProtocolKit", "Records", "Statistics", "UserText", "Verification", "Workload",
-            ]),
+            ], path: "Sources/Bench/Analysis", swiftSettings: untimed),
         .target(
             name: "Gates",
             dependencies: [
                 "Analysis", "Harness", "LoadGeneration", "LoopbackRuntime", "Measurement", "ProtocolKit", "Records",
                 "Simulation", "Statistics", "UserText", .product(name: "Yams", package: "Yams"),
-            ]),
+            ], path: "Sources/Bench/Gates", swiftSettings: untimed),
         .target(
             name: "Reporting",
             dependencies: [
                 "Analysis", "Isolation", "Measurement", "ProtocolKit", "Records", "Statistics", "UserText",
                 "Verification",
-            ]),
+            ], path: "Sources/Bench/Reporting", swiftSettings: untimed),
         .target(
             name: "CoordbenchCommand",
             dependencies: [
@@ -181,20 +228,37 @@ let package = Package(
                 "LoopbackRuntime", "Measurement", "Placement", "ProtocolKit", "RESP", "Ranks", "Records", "Reporting",
                 "Simulation", "ThreadLocks", "Torture", "UserText", "Verification", "Workload",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
-            ]),
+            ], path: "Sources/Tools/CoordbenchCommand", swiftSettings: untimed),
         // The runtimes are specialised for every system. There is one target per family, so that they compile in
         // parallel with each other and with the command, which depends on no system.
         .target(
             name: "ConsensusRuntimes",
-            dependencies: ["Consensus", "KeyValue", "LoadGeneration", "LoopbackRuntime", "ProtocolKit"]),
-        .target(name: "FileSystemRuntimes", dependencies: ["FileSystem", "LoadGeneration"]),
-        .target(name: "LockRuntimes", dependencies: ["LoadGeneration", "Locks"]),
-        .target(name: "LockServiceRuntimes", dependencies: ["LoadGeneration", "LockServices"]),
-        .target(name: "CommitRuntimes", dependencies: ["Commit", "LoadGeneration"]),
-        .target(name: "TransactionRuntimes", dependencies: ["LoadGeneration", "Transactions"]),
-        .target(name: "DatabaseRuntimes", dependencies: ["Database", "LoadGeneration"]),
-        .target(name: "RoutingRuntimes", dependencies: ["LoadGeneration", "Routing"]),
-        .target(name: "LedgerRuntimes", dependencies: ["Ledgers", "LoadGeneration"]),
+            dependencies: ["Consensus", "KeyValue", "LoadGeneration", "LoopbackRuntime", "ProtocolKit"],
+            path: "Sources/Catalogue/ConsensusRuntimes", swiftSettings: timedInRelease),
+        .target(
+            name: "FileSystemRuntimes", dependencies: ["FileSystem", "LoadGeneration"],
+            path: "Sources/Catalogue/FileSystemRuntimes", swiftSettings: timedInRelease),
+        .target(
+            name: "LockRuntimes", dependencies: ["LoadGeneration", "Locks"], path: "Sources/Catalogue/LockRuntimes",
+            swiftSettings: timedInRelease),
+        .target(
+            name: "LockServiceRuntimes", dependencies: ["LoadGeneration", "LockServices"],
+            path: "Sources/Catalogue/LockServiceRuntimes", swiftSettings: timedInRelease),
+        .target(
+            name: "CommitRuntimes", dependencies: ["Commit", "LoadGeneration"],
+            path: "Sources/Catalogue/CommitRuntimes", swiftSettings: timedInRelease),
+        .target(
+            name: "TransactionRuntimes", dependencies: ["LoadGeneration", "Transactions"],
+            path: "Sources/Catalogue/TransactionRuntimes", swiftSettings: timed),
+        .target(
+            name: "DatabaseRuntimes", dependencies: ["Database", "LoadGeneration"],
+            path: "Sources/Catalogue/DatabaseRuntimes", swiftSettings: timedInRelease),
+        .target(
+            name: "RoutingRuntimes", dependencies: ["LoadGeneration", "Routing"],
+            path: "Sources/Catalogue/RoutingRuntimes", swiftSettings: timedInRelease),
+        .target(
+            name: "LedgerRuntimes", dependencies: ["Ledgers", "LoadGeneration"],
+            path: "Sources/Catalogue/LedgerRuntimes", swiftSettings: timedInRelease),
         // The drivers and deployments of etcd, ZooKeeper, Consul, PostgreSQL and Redis.
         .target(
             name: "RealSystems",
@@ -202,7 +266,7 @@ let package = Package(
                 "ByteCoding", "CClientLibraries", "CLinux", "CSeccomp", "Commit", "Harness", "Isolation", "KeyValue",
                 "LoadGeneration", "LockServices", "Locks", "LoopbackRuntime", "Measurement", "Placement", "ProtocolKit",
                 "RESP", "Ranks", "Records", "Transactions", "UserText", "Verification", "Workload",
-            ]),
+            ], path: "Sources/Drivers/RealSystems", swiftSettings: drivers),
         .target(
             name: "Systems",
             dependencies: [
@@ -211,9 +275,10 @@ let package = Package(
                 "LockRuntimes", "LockServiceRuntimes", "LockServices", "Locks", "Placement", "ProtocolKit",
                 "RealSystems", "Records", "Routing", "RoutingRuntimes", "ThreadLocks", "TransactionRuntimes",
                 "Transactions",
-            ]),
+            ], path: "Sources/Catalogue/Systems", swiftSettings: timedInRelease),
         .executableTarget(
-            name: "coordbench", dependencies: ["CoordbenchCommand", "Harness", "Systems"], plugins: ["Distribute"]),
+            name: "coordbench", dependencies: ["CoordbenchCommand", "Harness", "Systems"],
+            path: "Sources/Tools/coordbench", swiftSettings: untimed, plugins: ["Distribute"]),
         .plugin(name: "Distribute", capability: .buildTool()),
         .target(
             name: "FuzzTargets",
@@ -221,104 +286,134 @@ let package = Package(
                 "Analysis", "ByteCoding", "Gates", "Harness", "Isolation", "KeyValue", "LoopbackRuntime", "Measurement",
                 "ProtocolKit",
                 "RESP", "RealSystems", "Records", "Simulation", "Systems", "UserText", "Verification", "Workload",
-            ]),
+            ], path: "Sources/Tools/FuzzTargets", swiftSettings: timedInRelease),
 
         // tests
-        .target(name: "Tier", path: "Tests/Tier"),
-        .testTarget(name: "ByteCodingTests", dependencies: ["CLinux", "ByteCoding"]),
-        .testTarget(name: "MeasurementTests", dependencies: ["Measurement"]),
-        .testTarget(name: "StatisticsTests", dependencies: ["Statistics", "Tier", "Workload"], exclude: ["Reference"]),
-        .testTarget(name: "UserTextTests", dependencies: ["UserText"]),
-        .testTarget(name: "WorkloadTests", dependencies: ["Workload"]),
-        .testTarget(name: "VerificationTests", dependencies: ["Tier", "Verification", "Workload"]),
-        .testTarget(name: "IsolationTests", dependencies: ["Isolation", "Verification", "Workload"]),
-        .testTarget(name: "RESPTests", dependencies: ["ByteCoding", "RESP"]),
-        .testTarget(name: "ProtocolKitTests", dependencies: ["ProtocolKit"]),
+        .target(name: "Tier", path: "Tests/Tier", swiftSettings: timed),
+        .testTarget(
+            name: "ByteCodingTests", dependencies: ["CLinux", "ByteCoding"], path: "Tests/Base/ByteCodingTests",
+            swiftSettings: tests),
+        .testTarget(
+            name: "MeasurementTests", dependencies: ["Measurement"], path: "Tests/Base/MeasurementTests",
+            swiftSettings: tests),
+        .testTarget(
+            name: "StatisticsTests", dependencies: ["Statistics", "Tier", "Workload"],
+            path: "Tests/Base/StatisticsTests", exclude: ["Reference"], swiftSettings: tests),
+        .testTarget(
+            name: "UserTextTests", dependencies: ["UserText"], path: "Tests/Base/UserTextTests", swiftSettings: tests),
+        .testTarget(
+            name: "WorkloadTests", dependencies: ["Workload"], path: "Tests/Base/WorkloadTests", swiftSettings: tests),
+        .testTarget(
+            name: "VerificationTests", dependencies: ["Tier", "Verification", "Workload"],
+            path: "Tests/Contract/VerificationTests", swiftSettings: tests),
+        .testTarget(
+            name: "IsolationTests", dependencies: ["Isolation", "Verification", "Workload"],
+            path: "Tests/Contract/IsolationTests", swiftSettings: tests),
+        .testTarget(
+            name: "RESPTests", dependencies: ["ByteCoding", "RESP"], path: "Tests/Base/RESPTests", swiftSettings: tests),
+        .testTarget(
+            name: "ProtocolKitTests", dependencies: ["ProtocolKit"], path: "Tests/Contract/ProtocolKitTests",
+            swiftSettings: tests),
         .testTarget(
             name: "KeyValueTests",
-            dependencies: ["ByteCoding", "KeyValue", "ProtocolKit", "RESP", "Verification", "Workload"]),
+            dependencies: ["ByteCoding", "KeyValue", "ProtocolKit", "RESP", "Verification", "Workload"],
+            path: "Tests/Services/KeyValueTests", swiftSettings: tests),
         .testTarget(
             name: "FileSystemTests",
-            dependencies: ["ByteCoding", "FileSystem", "ProtocolKit", "RESP", "Workload"]),
-        .testTarget(name: "ThreadLocksTests", dependencies: ["ProtocolKit", "ThreadLocks", "Tier", "Workload"]),
-        .testTarget(name: "PlacementTests", dependencies: ["Placement", "ProtocolKit", "Workload"]),
+            dependencies: ["ByteCoding", "FileSystem", "ProtocolKit", "RESP", "Workload"],
+            path: "Tests/Systems/FileSystemTests", swiftSettings: tests),
+        .testTarget(
+            name: "ThreadLocksTests", dependencies: ["ProtocolKit", "ThreadLocks", "Tier", "Workload"],
+            path: "Tests/Systems/ThreadLocksTests", swiftSettings: tests),
+        .testTarget(
+            name: "PlacementTests", dependencies: ["Placement", "ProtocolKit", "Workload"],
+            path: "Tests/Systems/PlacementTests", swiftSettings: tests),
         .testTarget(
             name: "ConsensusTests",
             dependencies: [
                 "ByteCoding", "Consensus", "KeyValue", "ProtocolKit", "RESP", "Replication", "Simulation", "Tier",
                 "Verification", "Workload",
-            ]),
+            ], path: "Tests/Systems/ConsensusTests", swiftSettings: tests),
         .testTarget(
             name: "LocksTests",
             dependencies: [
                 "ByteCoding", "Locks", "LoopbackRuntime", "ProtocolKit", "RESP", "Simulation", "Tier", "Verification",
                 "Workload",
-            ]),
+            ], path: "Tests/Systems/LocksTests", swiftSettings: tests),
         .testTarget(
             name: "LockServicesTests",
             dependencies: [
                 "ByteCoding", "Harness", "KeyValue", "LoadGeneration", "LockServices", "Locks", "LoopbackRuntime",
                 "Measurement", "ProtocolKit", "RESP", "Records", "Simulation", "Workload",
-            ]),
+            ], path: "Tests/Systems/LockServicesTests", swiftSettings: tests),
         .testTarget(
             name: "CommitTests",
-            dependencies: ["Workload", "RESP", "ByteCoding", "Commit", "ProtocolKit", "Simulation", "Verification"]),
+            dependencies: ["Workload", "RESP", "ByteCoding", "Commit", "ProtocolKit", "Simulation", "Verification"],
+            path: "Tests/Systems/CommitTests", swiftSettings: tests),
         .testTarget(
             name: "TransactionsTests",
             dependencies: [
                 "ByteCoding", "Isolation", "ProtocolKit", "RESP", "Simulation", "Transactions", "Verification",
                 "Workload",
-            ]),
+            ], path: "Tests/Systems/TransactionsTests", swiftSettings: tests),
         .testTarget(
             name: "DatabaseTests",
-            dependencies: ["ByteCoding", "Database", "KeyValue", "ProtocolKit", "Transactions", "Workload"]),
+            dependencies: ["ByteCoding", "Database", "KeyValue", "ProtocolKit", "Transactions", "Workload"],
+            path: "Tests/Systems/DatabaseTests", swiftSettings: tests),
         .testTarget(
             name: "RoutingTests",
-            dependencies: ["ByteCoding", "KeyValue", "ProtocolKit", "Routing", "Variants", "Workload"]),
+            dependencies: ["ByteCoding", "KeyValue", "ProtocolKit", "Routing", "Variants", "Workload"],
+            path: "Tests/Systems/RoutingTests", swiftSettings: tests),
         .testTarget(
-            name: "LedgersTests", dependencies: ["ByteCoding", "KeyValue", "Ledgers", "ProtocolKit"]),
+            name: "LedgersTests", dependencies: ["ByteCoding", "KeyValue", "Ledgers", "ProtocolKit"],
+            path: "Tests/Systems/LedgersTests", swiftSettings: tests),
         .testTarget(
             name: "SimulationTests",
-            dependencies: ["ByteCoding", "ProtocolKit", "RESP", "Simulation", "Tier", "Verification", "Workload"]),
+            dependencies: ["ByteCoding", "ProtocolKit", "RESP", "Simulation", "Tier", "Verification", "Workload"],
+            path: "Tests/Runtimes/SimulationTests", swiftSettings: optimisedTests),
         .testTarget(
             name: "LoopbackRuntimeTests",
             dependencies: [
                 "ByteCoding", "Consensus", "KeyValue", "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP", "Tier",
                 "Workload",
-            ]),
+            ], path: "Tests/Runtimes/LoopbackRuntimeTests", swiftSettings: tests),
         .testTarget(
-            name: "MigrationTests", dependencies: ["ByteCoding", "LoopbackRuntime", "Migration", "ProtocolKit"]),
-        .testTarget(name: "RanksTests", dependencies: ["Ranks", "Workload"]),
+            name: "MigrationTests", dependencies: ["ByteCoding", "LoopbackRuntime", "Migration", "ProtocolKit"],
+            path: "Tests/Runtimes/MigrationTests", swiftSettings: tests),
+        .testTarget(
+            name: "RanksTests", dependencies: ["Ranks", "Workload"], path: "Tests/Runtimes/RanksTests",
+            swiftSettings: tests),
         .testTarget(
             name: "HarnessTests",
             dependencies: [
                 "ByteCoding", "Commit", "Consensus", "Harness", "KeyValue", "LoadGeneration", "Locks",
                 "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP", "Ranks", "Records", "Simulation", "Statistics",
                 "Systems", "ThreadLocks", "Tier", "Verification", "Workload",
-            ]),
+            ], path: "Tests/Bench/HarnessTests", swiftSettings: tests),
         .testTarget(
             name: "AnalysisTests",
             dependencies: [
                 "Analysis", "Gates", "Harness", "LoadGeneration", "Measurement", "ProtocolKit", "Records", "Statistics",
                 "Systems", "Verification", "Workload",
-            ]),
+            ], path: "Tests/Bench/AnalysisTests", swiftSettings: tests),
         .testTarget(
             name: "ReportingTests",
             dependencies: [
                 "Analysis", "Harness", "Measurement", "ProtocolKit", "Records", "Reporting", "Statistics", "Systems",
                 "Tier", "UserText", "Verification", "Workload",
-            ],
-            exclude: ["Golden"]),
+            ], path: "Tests/Bench/ReportingTests",
+            exclude: ["Golden"], swiftSettings: tests),
         .testTarget(
             name: "RealSystemsTests",
-            dependencies: ["ByteCoding", "Harness", "ProtocolKit", "RealSystems", "Workload"]),
+            dependencies: ["ByteCoding", "Harness", "ProtocolKit", "RealSystems", "Workload"],
+            path: "Tests/Drivers/RealSystemsTests", swiftSettings: tests),
         .testTarget(
             name: "FuzzTargetsTests",
             dependencies: [
                 "Analysis", "ByteCoding", "FuzzTargets", "Harness", "KeyValue", "LoopbackRuntime", "Measurement",
                 "ProtocolKit", "RESP", "Records", "Simulation", "Systems", "Workload",
-            ],
-            exclude: ["Corpus"]),
+            ], path: "Tests/Tools/FuzzTargetsTests",
+            exclude: ["Corpus"], swiftSettings: tests),
         .testTarget(
             name: "CommandTests",
             dependencies: [
@@ -327,22 +422,15 @@ let package = Package(
                 "Records", "Simulation", "Statistics", "Systems", "Tier", "Torture", "UserText", "Verification",
                 "Workload",
                 .product(name: "Yams", package: "Yams"),
-            ],
+            ], path: "Tests/Tools/CommandTests",
             exclude: [
                 "first_screen.py", "Lies/products", "OwnSystems/replicas.py", "OwnSystems/store.py",
                 "RealSystems/bystander.py", "RealSystems/slow_link.py", "RealSystems/small_store.py",
                 "RealSystems/split_brain.py",
-            ]),
+            ], swiftSettings: tests),
     ],
     swiftLanguageModes: [.v6]
 )
-
-// A test target lies in the layer of the module that it is named after.
-for target in package.targets where target.type != .plugin && target.path == nil {
-    let module = target.isTest ? String(target.name.dropLast("Tests".count)) : target.name
-    let layer = layers.first { $0.value.contains(module) }?.key ?? "Tools"
-    target.path = "\(target.isTest ? "Tests" : "Sources")/\(layer)/\(target.name)"
-}
 
 // SwiftPM rebuilds a target only when a direct dependency has changed. With cross-module optimisation a target also
 // contains code of its indirect dependencies, and would keep their old code. So all of them are made direct.
@@ -354,53 +442,4 @@ for target in package.targets {
     let all = direct.union(direct.flatMap { below[$0] ?? [] })
     below[target.name] = all
     target.dependencies += all.subtracting(direct).sorted().map { .target(name: $0) }
-}
-
-let swiftTargets = package.targets.filter {
-    [.regular, .executable].contains($0.type) && !["CLinux", "CKeeper"].contains($0.name)
-}
-
-// Protocol, runtime and load generator are modules of their own, and a step is only fast when it is optimised across
-// them. Checks of exclusive access would cost a tenth of the throughput; debug builds and tests keep them. Code that is
-// never timed isn't optimised, which shortens the build. Since Swift 6.2, a dependency may have such flags.
-let untimed: Set = [
-    "Records", "Migration", "Harness", "Analysis", "Gates", "Reporting", "Torture", "CoordbenchCommand", "coordbench",
-]
-// `Benchmarks/run` passes -Onone for the sake of other packages' code, and only a flag of the frontend overrides that.
-// With type layouts, a large value is copied and destroyed through its type's metadata.
-let speed = [
-    "-Xfrontend", "-O", "-cross-module-optimization", "-enforce-exclusivity=unchecked", "-Xfrontend",
-    "-disable-type-layout",
-]
-// The drivers of real systems spend their time in the kernel, and inlining their many closures would double their build.
-let compact = ["RealSystems": ["-Xfrontend", "-Osize", "-enforce-exclusivity=unchecked"]]
-// One LLVM module for each target saves copies of shared functions. The verifiers check the compiler, not the program.
-let quick = [
-    "-no-emit-module-separately-wmo", "-Xfrontend", "-enable-single-module-llvm-emission", "-Xfrontend",
-    "-disable-llvm-verify", "-Xfrontend", "-sil-verify-none",
-]
-for target in swiftTargets {
-    let flags = untimed.contains(target.name) ? ["-Onone"] : compact[target.name] ?? speed
-    target.swiftSettings = [.unsafeFlags(flags + quick, .when(configuration: .release))]
-}
-
-// `Tests/run` optimises the algorithms and runtimes, but keeps assertions and the checks of exclusive access. So one build
-// serves the tests and the gates of `.ci/run`. This isn't the default, because it hinders a debugger.
-if Context.environment["COORDBENCH_TEST_BUILD"] == "1" {
-    let whole = ["-whole-module-optimization", "-disable-batch-mode", "-num-threads", "2"] + quick
-    let checked = ["-Osize", "-cross-module-optimization", "-assert-config", "Debug"]
-    // Optimising these takes longer than it saves. The runtimes are specialised for one family, which a test looks at.
-    let plain = untimed.union(["Variants", "UserText", "Ranks", "ThreadLocks", "Isolation"])
-        .union(["FuzzTargets", "RealSystems", "Systems"])
-        .union(package.targets.map(\.name).filter { $0.hasSuffix("Runtimes") || $0.hasSuffix("Tests") })
-        .subtracting(["TransactionRuntimes", "SimulationTests"])
-    for target in swiftTargets + package.targets.filter(\.isTest) {
-        let flags = whole + (plain.contains(target.name) ? [] : checked)
-        target.swiftSettings = (target.swiftSettings ?? []) + [.unsafeFlags(flags, .when(configuration: .debug))]
-    }
-}
-
-// `.ci/run` allows no warning. A user's newer compiler may have new ones.
-if Context.environment["COORDBENCH_STRICT"] == "1" {
-    for target in swiftTargets { target.swiftSettings?.append(.treatAllWarnings(as: .error)) }
 }
