@@ -99,14 +99,25 @@ let package = Package(
             name: "Isolation", dependencies: ["UserText", "Verification"], path: "Sources/Contract/Isolation",
             swiftSettings: timedInRelease),
         .target(name: "RESP", dependencies: ["ByteCoding"], path: "Sources/Base/RESP", swiftSettings: timed),
+        .target(name: "KeySlots", path: "Sources/Base/KeySlots", swiftSettings: timed),
         .target(name: "Variants", path: "Sources/Contract/Variants", swiftSettings: timedInRelease),
         .target(
             name: "ProtocolKit",
             dependencies: ["ByteCoding", "RESP", "UserText", "Variants", "Verification", "Workload"],
             path: "Sources/Contract/ProtocolKit", swiftSettings: timed),
         .target(
-            name: "KeyValue", dependencies: ["ByteCoding", "RESP", "ProtocolKit", "Workload", "Verification"],
+            name: "KeyValue", dependencies: ["ByteCoding", "ProtocolKit", "RESP", "Verification", "Workload"],
             path: "Sources/Services/KeyValue", swiftSettings: timed),
+        .target(
+            name: "Locking", dependencies: ["ByteCoding", "ProtocolKit", "Verification", "Workload"],
+            path: "Sources/Services/Locking", swiftSettings: timed),
+        .target(
+            name: "Banking", dependencies: ["ByteCoding", "ProtocolKit", "Verification", "Workload"],
+            path: "Sources/Services/Banking", swiftSettings: timed),
+        .target(
+            name: "Transactional",
+            dependencies: ["ByteCoding", "Isolation", "ProtocolKit", "Verification", "Workload"],
+            path: "Sources/Services/Transactional", swiftSettings: timed),
         .target(
             name: "Replication", dependencies: ["ByteCoding", "ProtocolKit", "Verification", "Workload"],
             path: "Sources/Systems/Replication", swiftSettings: timed),
@@ -114,30 +125,35 @@ let package = Package(
             name: "ThreadLocks", dependencies: ["CLinux", "Variants", "Workload"], path: "Sources/Systems/ThreadLocks",
             swiftSettings: timedInRelease),
         .target(
-            name: "Placement", dependencies: ["ProtocolKit", "Workload"], path: "Sources/Systems/Placement",
+            name: "Placement", dependencies: ["KeySlots", "ProtocolKit", "Workload"], path: "Sources/Systems/Placement",
             swiftSettings: timed),
         .target(
             name: "Consensus",
             dependencies: [
-                "ByteCoding", "RESP", "ProtocolKit", "KeyValue", "Placement", "Replication", "Workload", "Verification",
+                "ByteCoding", "KeyValue", "Placement", "ProtocolKit", "RESP", "Replication", "Verification", "Workload",
             ], path: "Sources/Systems/Consensus", swiftSettings: timed),
         .target(
-            name: "Locks", dependencies: ["ByteCoding", "RESP", "ProtocolKit", "Workload", "Verification"],
+            name: "Locks", dependencies: ["ByteCoding", "Locking", "ProtocolKit", "RESP"],
             path: "Sources/Systems/Locks", swiftSettings: timed),
+        // Redis's lock algorithm. It has a module of its own, because it also runs on real servers.
+        .target(
+            name: "Redlock", dependencies: ["ByteCoding", "Locking", "ProtocolKit", "RESP", "Workload"],
+            path: "Sources/Systems/Redlock", swiftSettings: timed),
         // Locks that build on a replicated service or on several servers.
         .target(
             name: "LockServices",
             dependencies: [
-                "ByteCoding", "Consensus", "KeyValue", "Locks", "ProtocolKit", "RESP", "Replication", "Verification",
-                "Workload",
+                "ByteCoding", "Consensus", "KeyValue", "Locking", "Locks", "ProtocolKit", "RESP", "Redlock",
+                "Replication", "Verification", "Workload",
             ], path: "Sources/Systems/LockServices", swiftSettings: timed),
         .target(
-            name: "Commit", dependencies: ["ByteCoding", "RESP", "ProtocolKit", "Workload", "Verification"],
+            name: "Commit", dependencies: ["Banking", "ByteCoding", "ProtocolKit", "RESP", "Verification", "Workload"],
             path: "Sources/Systems/Commit", swiftSettings: timed),
         .target(
             name: "Transactions",
-            dependencies: ["ByteCoding", "Isolation", "ProtocolKit", "RESP", "Verification", "Workload"],
-            path: "Sources/Systems/Transactions", swiftSettings: timed),
+            dependencies: [
+                "ByteCoding", "Isolation", "ProtocolKit", "RESP", "Transactional", "Verification", "Workload",
+            ], path: "Sources/Systems/Transactions", swiftSettings: timed),
         .target(
             name: "Database",
             dependencies: [
@@ -163,7 +179,7 @@ let package = Package(
             ], path: "Sources/Systems/Ledgers", swiftSettings: timed),
         .target(
             name: "Simulation",
-            dependencies: ["RESP", "ByteCoding", "Measurement", "ProtocolKit", "Workload", "Verification"],
+            dependencies: ["ByteCoding", "Measurement", "ProtocolKit", "RESP", "Verification", "Workload"],
             path: "Sources/Runtimes/Simulation", swiftSettings: timed),
         .target(
             name: "LoopbackRuntime",
@@ -263,9 +279,9 @@ let package = Package(
         .target(
             name: "RealSystems",
             dependencies: [
-                "ByteCoding", "CClientLibraries", "CLinux", "CSeccomp", "Commit", "Harness", "Isolation", "KeyValue",
-                "LoadGeneration", "LockServices", "Locks", "LoopbackRuntime", "Measurement", "Placement", "ProtocolKit",
-                "RESP", "Ranks", "Records", "Transactions", "UserText", "Verification", "Workload",
+                "Banking", "ByteCoding", "CClientLibraries", "CLinux", "CSeccomp", "Harness", "Isolation", "KeySlots",
+                "KeyValue", "LoadGeneration", "Locking", "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP",
+                "Ranks", "Records", "Redlock", "Transactional", "UserText", "Verification", "Workload",
             ], path: "Sources/Drivers/RealSystems", swiftSettings: drivers),
         .target(
             name: "Systems",
@@ -284,14 +300,14 @@ let package = Package(
             name: "FuzzTargets",
             dependencies: [
                 "Analysis", "ByteCoding", "Gates", "Harness", "Isolation", "KeyValue", "LoopbackRuntime", "Measurement",
-                "ProtocolKit",
-                "RESP", "RealSystems", "Records", "Simulation", "Systems", "UserText", "Verification", "Workload",
+                "ProtocolKit", "RESP", "RealSystems", "Records", "Simulation", "Systems", "UserText", "Verification",
+                "Workload",
             ], path: "Sources/Tools/FuzzTargets", swiftSettings: timedInRelease),
 
         // tests
         .target(name: "Tier", path: "Tests/Tier", swiftSettings: timed),
         .testTarget(
-            name: "ByteCodingTests", dependencies: ["CLinux", "ByteCoding"], path: "Tests/Base/ByteCodingTests",
+            name: "ByteCodingTests", dependencies: ["ByteCoding", "CLinux"], path: "Tests/Base/ByteCodingTests",
             swiftSettings: tests),
         .testTarget(
             name: "MeasurementTests", dependencies: ["Measurement"], path: "Tests/Base/MeasurementTests",
@@ -319,8 +335,7 @@ let package = Package(
             dependencies: ["ByteCoding", "KeyValue", "ProtocolKit", "RESP", "Verification", "Workload"],
             path: "Tests/Services/KeyValueTests", swiftSettings: tests),
         .testTarget(
-            name: "FileSystemTests",
-            dependencies: ["ByteCoding", "FileSystem", "ProtocolKit", "RESP", "Workload"],
+            name: "FileSystemTests", dependencies: ["ByteCoding", "FileSystem", "ProtocolKit", "RESP", "Workload"],
             path: "Tests/Systems/FileSystemTests", swiftSettings: tests),
         .testTarget(
             name: "ThreadLocksTests", dependencies: ["ProtocolKit", "ThreadLocks", "Tier", "Workload"],
@@ -337,24 +352,25 @@ let package = Package(
         .testTarget(
             name: "LocksTests",
             dependencies: [
-                "ByteCoding", "Locks", "LoopbackRuntime", "ProtocolKit", "RESP", "Simulation", "Tier", "Verification",
-                "Workload",
+                "ByteCoding", "Locking", "Locks", "LoopbackRuntime", "ProtocolKit", "RESP", "Simulation", "Tier",
+                "Verification", "Workload",
             ], path: "Tests/Systems/LocksTests", swiftSettings: tests),
         .testTarget(
             name: "LockServicesTests",
             dependencies: [
                 "ByteCoding", "Harness", "KeyValue", "LoadGeneration", "LockServices", "Locks", "LoopbackRuntime",
-                "Measurement", "ProtocolKit", "RESP", "Records", "Simulation", "Workload",
+                "Measurement", "ProtocolKit", "RESP", "Records", "Redlock", "Simulation", "Workload",
             ], path: "Tests/Systems/LockServicesTests", swiftSettings: tests),
         .testTarget(
             name: "CommitTests",
-            dependencies: ["Workload", "RESP", "ByteCoding", "Commit", "ProtocolKit", "Simulation", "Verification"],
-            path: "Tests/Systems/CommitTests", swiftSettings: tests),
+            dependencies: [
+                "Banking", "ByteCoding", "Commit", "ProtocolKit", "RESP", "Simulation", "Verification", "Workload",
+            ], path: "Tests/Systems/CommitTests", swiftSettings: tests),
         .testTarget(
             name: "TransactionsTests",
             dependencies: [
-                "ByteCoding", "Isolation", "ProtocolKit", "RESP", "Simulation", "Transactions", "Verification",
-                "Workload",
+                "ByteCoding", "Isolation", "ProtocolKit", "RESP", "Simulation", "Transactional", "Transactions",
+                "Verification", "Workload",
             ], path: "Tests/Systems/TransactionsTests", swiftSettings: tests),
         .testTarget(
             name: "DatabaseTests",
@@ -420,8 +436,7 @@ let package = Package(
                 "Analysis", "ByteCoding", "Consensus", "CoordbenchCommand", "Gates", "Harness", "Isolation", "KeyValue",
                 "Ledgers", "LoadGeneration", "LoopbackRuntime", "Measurement", "Placement", "ProtocolKit", "RESP",
                 "Records", "Simulation", "Statistics", "Systems", "Tier", "Torture", "UserText", "Verification",
-                "Workload",
-                .product(name: "Yams", package: "Yams"),
+                "Workload", .product(name: "Yams", package: "Yams"),
             ], path: "Tests/Tools/CommandTests",
             exclude: [
                 "first_screen.py", "Lies/products", "OwnSystems/replicas.py", "OwnSystems/store.py",

@@ -1,5 +1,5 @@
 import Harness
-import Locks
+import Locking
 import LoopbackRuntime
 import ProtocolKit
 import Ranks

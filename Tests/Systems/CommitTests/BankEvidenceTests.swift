@@ -3,6 +3,7 @@ import Testing
 import Verification
 import Workload
 
+@testable import Banking
 @testable import Commit
 
 @Suite("The evidence for a bank's verdicts")

@@ -3,6 +3,7 @@ import Testing
 import Verification
 import Workload
 
+@testable import Banking
 @testable import Commit
 
 /// A bank's history gets the same verdicts whether its judge settles periodically or not.

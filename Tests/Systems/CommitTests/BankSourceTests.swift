@@ -2,6 +2,7 @@ import ProtocolKit
 import Testing
 import Workload
 
+@testable import Banking
 @testable import Commit
 
 @Suite("Bank load")

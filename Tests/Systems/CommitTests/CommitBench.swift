@@ -1,6 +1,7 @@
 import ByteCoding
 import ProtocolKit
 
+@testable import Banking
 @testable import Commit
 
 /// Steps one node of two-phase commit, keeps its log and snapshot, and gives access to its effects.

@@ -3,6 +3,7 @@ import ProtocolKit
 import Testing
 import Workload
 
+@testable import Banking
 @testable import Commit
 
 @Suite("Messages and commands of two-phase commit")

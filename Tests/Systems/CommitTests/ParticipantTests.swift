@@ -2,6 +2,7 @@ import ByteCoding
 import ProtocolKit
 import Testing
 
+@testable import Banking
 @testable import Commit
 
 @Suite("Participant, step by step")

@@ -1,6 +1,7 @@
 import ProtocolKit
 import Testing
 
+@testable import Locking
 @testable import Locks
 
 @Suite("Lock client")

@@ -4,6 +4,7 @@ import RESP
 import Testing
 import Workload
 
+@testable import Locking
 @testable import Locks
 
 @Suite("Lock commands")

@@ -3,6 +3,7 @@ import Testing
 import Verification
 import Workload
 
+@testable import Locking
 @testable import Locks
 
 @Suite("The exported history of a lock")

@@ -3,6 +3,7 @@ import Testing
 import Verification
 import Workload
 
+@testable import Locking
 @testable import Locks
 
 /// A lock service's history gets the same verdicts whether its judge settles periodically or not.

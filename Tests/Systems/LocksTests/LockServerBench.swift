@@ -1,6 +1,7 @@
 import ByteCoding
 import ProtocolKit
 
+@testable import Locking
 @testable import Locks
 
 /// Steps a lock server, one input at a time, and gives access to its answers.

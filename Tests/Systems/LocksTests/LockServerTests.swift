@@ -3,6 +3,7 @@ import ProtocolKit
 import Testing
 import Workload
 
+@testable import Locking
 @testable import Locks
 
 @Suite("Lock server, step by step")

@@ -3,6 +3,7 @@ import Simulation
 import Testing
 import Tier
 
+@testable import Locking
 @testable import Locks
 
 @Suite("Lock server, simulated")

@@ -3,6 +3,7 @@ import ProtocolKit
 import RESP
 import Testing
 
+@testable import Transactional
 @testable import Transactions
 
 /// A store's nodes without a network or a disk: messages arrive at once, and records are durable at once.

@@ -5,6 +5,7 @@ import Testing
 import Verification
 import Workload
 
+@testable import Transactional
 @testable import Transactions
 
 @Suite("The judge and the loads of transactions")

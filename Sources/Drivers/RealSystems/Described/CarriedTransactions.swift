@@ -1,7 +1,7 @@
 import ByteCoding
 import Measurement
 import ProtocolKit
-import Transactions
+import Transactional
 import Workload
 
 /// Transactions as single requests, in the form of Maelstrom's `txn-list-append` and `txn-rw-register`.

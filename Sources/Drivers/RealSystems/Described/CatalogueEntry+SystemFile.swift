@@ -1,10 +1,10 @@
 import Harness
 import KeyValue
 import LoadGeneration
-import Locks
+import Locking
 import ProtocolKit
 import Records
-import Transactions
+import Transactional
 
 extension CatalogueEntry {
     /// The systems whose drivers a file can name.

@@ -1,7 +1,7 @@
 import ByteCoding
 import Harness
 import KeyValue
-import Locks
+import Locking
 import LoopbackRuntime
 import Measurement
 import ProtocolKit

@@ -3,11 +3,11 @@ import Harness
 import Isolation
 import KeyValue
 import LoadGeneration
-import Locks
+import Locking
 import LoopbackRuntime
 import ProtocolKit
 import Records
-import Transactions
+import Transactional
 import Verification
 
 /// A service that a system file can name.

@@ -3,7 +3,7 @@ import Harness
 import LoopbackRuntime
 import Measurement
 import ProtocolKit
-import Transactions
+import Transactional
 
 /// Sends each of a system file's requests once before any load, so that a mistake in the file isn't taken for a fault of
 /// the system. It uses keys of its own.

@@ -1,6 +1,6 @@
 import ByteCoding
 import KeyValue
-import Locks
+import Locking
 import LoopbackRuntime
 import ProtocolKit
 import Records

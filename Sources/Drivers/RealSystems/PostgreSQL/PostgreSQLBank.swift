@@ -1,4 +1,4 @@
-import Commit
+import Banking
 import ProtocolKit
 
 /// A client of a bank whose accounts are spread over servers of PostgreSQL. The client is the coordinator of its

@@ -1,7 +1,7 @@
+import Banking
 import ByteCoding
-import Commit
 import KeyValue
-import Locks
+import Locking
 import LoopbackRuntime
 import ProtocolKit
 import Records

@@ -2,7 +2,7 @@ import ByteCoding
 import Isolation
 import LoopbackRuntime
 import ProtocolKit
-import Transactions
+import Transactional
 import Workload
 
 /// Interactive transactions on one table of PostgreSQL, at one of its three isolation levels.

@@ -1,8 +1,8 @@
 import ByteCoding
-import LockServices
-import Locks
+import Locking
 import Measurement
 import ProtocolKit
+import Redlock
 
 /// Runs the client of `redis-lock` and `redlock` on clients of real servers, which may follow a failover.
 final class HostedRedlock {

@@ -1,5 +1,5 @@
 import ByteCoding
-import Placement
+import KeySlots
 import RESP
 
 /// A server of Redis.

@@ -1,9 +1,9 @@
 import KeyValue
-import LockServices
-import Locks
+import Locking
 import LoopbackRuntime
 import ProtocolKit
 import Records
+import Redlock
 import Verification
 
 /// Redis as a key-value store.

@@ -1,5 +1,5 @@
 import ByteCoding
-import Locks
+import Locking
 import Measurement
 import ProtocolKit
 

@@ -1,5 +1,5 @@
 import KeyValue
-import Locks
+import Locking
 import LoopbackRuntime
 import ProtocolKit
 import Records

@@ -70,5 +70,3 @@ extension ReadMessage: WireCodable {
         }
     }
 }
-
-extension AbortReason: WireCase {}

@@ -1,6 +1,7 @@
 import ByteCoding
 import Consensus
 import KeyValue
+import Locking
 import ProtocolKit
 import Workload
 

@@ -1,6 +1,7 @@
 import ByteCoding
 import ProtocolKit
 
+@testable import Banking
 @testable import Commit
 
 /// A small cluster for long-lived transactions in which the test controls message delivery. Writes are durable

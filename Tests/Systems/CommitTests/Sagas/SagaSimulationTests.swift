@@ -1,6 +1,7 @@
 import ProtocolKit
 import Testing
 
+@testable import Banking
 @testable import Commit
 @testable import Simulation
 

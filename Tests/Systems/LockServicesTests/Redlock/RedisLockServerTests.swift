@@ -3,6 +3,7 @@ import ProtocolKit
 import Testing
 
 @testable import LockServices
+@testable import Redlock
 
 /// One server that gets commands as text, like those of a Redis client.
 final class RedisLockServerBench {

@@ -3,6 +3,7 @@ import Locks
 import ProtocolKit
 
 @testable import LockServices
+@testable import Redlock
 
 /// Servers and clients of Redlock in virtual time: requests arrive at once, answers after ``latency``.
 final class RedlockBench {

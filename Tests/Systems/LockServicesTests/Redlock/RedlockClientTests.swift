@@ -4,6 +4,7 @@ import ProtocolKit
 import Testing
 
 @testable import LockServices
+@testable import Redlock
 
 @Suite("Redlock's client")
 struct RedlockClientTests {

@@ -5,6 +5,7 @@ import Simulation
 import Testing
 
 @testable import LockServices
+@testable import Redlock
 
 /// A load that exercises particular rules.
 enum RedlockShape: CaseIterable {

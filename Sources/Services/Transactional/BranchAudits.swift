@@ -13,9 +13,9 @@ struct BranchAudits: Sendable {
     mutating func add(_ plan: TransactionPlan, _ answers: [StoredValue], user: Int, during time: (UInt64, UInt64)) {
         if plan.kind == .bank, answers.count == plan.steps.count { transfers += 1 }
         guard plan.kind == .bankAudit else { return }
-        let expected = Int128(TransactionPlan.openingBalance) * Int128(Partitions.count)
-        for first in stride(from: 0, to: answers.count, by: Partitions.count) {
-            let balances = answers[first...].prefix(Partitions.count).map(\.balance)
+        let expected = Int128(TransactionPlan.openingBalance) * Int128(TransactionService.partitions)
+        for first in stride(from: 0, to: answers.count, by: TransactionService.partitions) {
+            let balances = answers[first...].prefix(TransactionService.partitions).map(\.balance)
             let total = balances.reduce(Int128(0)) { $0 + Int128($1) }
             audits += 1
             guard total != expected else { continue }

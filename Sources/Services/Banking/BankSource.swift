@@ -65,7 +65,7 @@ public struct BankSource: OperationSource {
     }
 
     private static func customers(_ options: WorkloadOptions) -> Int {
-        let most = Int(BankRequest.accountLimit)
+        let most = Int(BankOperation.accountLimit)
         return min(max(2, options.keyCount), hasSecondAccounts(options) ? most / 2 - stride : most)
     }
 
@@ -85,7 +85,7 @@ public struct BankSource: OperationSource {
         let from = keys.next(&random)
         if kind == .open { return .open(first: UInt32(from), count: 1, balance: Self.openingBalance) }
         nextID += 1
-        let amount = kind == .overdraft ? BankRequest.amountLimit : 1 + Int64(random.below(Int(Self.largestAmount)))
+        let amount = kind == .overdraft ? BankOperation.amountLimit : 1 + Int64(random.below(Int(Self.largestAmount)))
         switch kind {
         case .payout:
             return .transfer(
@@ -126,8 +126,8 @@ public struct BankSource: OperationSource {
     /// Every account's balance, then a last audit, which finds all locks free.
     public static func epilogue(options: WorkloadOptions) -> [BankOperation] {
         let count = UInt32(accounts(options))
-        let ranges = Swift.stride(from: 0, to: count, by: Int(BankRequest.rangeLimit)).map { first in
-            BankOperation.balances(first: first, count: min(BankRequest.rangeLimit, count - first))
+        let ranges = Swift.stride(from: 0, to: count, by: Int(BankOperation.rangeLimit)).map { first in
+            BankOperation.balances(first: first, count: min(BankOperation.rangeLimit, count - first))
         }
         return ranges + [.audit]
     }

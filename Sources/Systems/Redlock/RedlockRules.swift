@@ -1,3 +1,4 @@
+import Locking
 import ProtocolKit
 
 /// The options of clients of Redis's locks.

@@ -1,3 +1,4 @@
+import ByteCoding
 import ProtocolKit
 
 /// A user's operation on a bank whose accounts are sharded over participants.
@@ -23,7 +24,7 @@ public enum BankResult: Hashable, Sendable {
 }
 
 /// Why a transaction aborted.
-public enum AbortReason: UInt8, CaseIterable, Hashable, Sendable {
+public enum AbortReason: UInt8, CaseIterable, Hashable, Sendable, WireCase {
     /// The account would be overdrawn, so its participant votes no.
     case insufficientFunds = 1
     /// An account isn't open.
@@ -63,11 +64,18 @@ public enum AbortReason: UInt8, CaseIterable, Hashable, Sendable {
     }
 
     /// The event that counts aborts with this reason; nil if they are counted only in the total of aborts.
-    var event: ProtocolEvent? {
+    package var event: ProtocolEvent? {
         switch self {
         case .insufficientFunds, .noSuchAccount, .duplicate, .notDone, .byHand, .parked, .forgotten: nil
         case .lockConflict, .locksLost: .abortedForConflict
         case .unavailable: .abortedForAbsence
         }
     }
+}
+
+// The bounds of a load, which are also those of a request to our nodes.
+extension BankOperation {
+    @inlinable package static var accountLimit: UInt32 { 1 << 24 }
+    @inlinable package static var amountLimit: Int64 { 1 << 32 }
+    @inlinable package static var rangeLimit: UInt32 { 1_000 }
 }

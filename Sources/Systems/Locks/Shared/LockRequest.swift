@@ -34,7 +34,7 @@ public enum LockRequest: Hashable, Sendable {
 
 extension LockRequest {
     /// Longest lease in milliseconds: one hour.
-    public static let longestLeaseMilliseconds: UInt32 = 3_600_000
+    public static let longestLeaseMilliseconds: UInt32 = LockService.longestLeaseMilliseconds
 }
 
 extension LockRequest: ClientRequest {

@@ -22,7 +22,7 @@ enum KeySpace: Int64, CaseIterable {
 
     /// The number of keys. Lists come in pairs, and accounts in branches with one account in each partition.
     func count(in options: WorkloadOptions) -> Int {
-        let unit = self == .account ? Partitions.count : self == .list ? 2 : 1
+        let unit = self == .account ? TransactionService.partitions : self == .list ? 2 : 1
         return (min(options.keyCount, 1 << (Self.indexBits - 1)) + unit - 1) / unit * unit
     }
 
@@ -39,31 +39,7 @@ enum KeySpace: Int64, CaseIterable {
     }
 }
 
-/// Where keys are kept. A key's partition is its remainder by 8, and the partitions are dealt out to the shards.
-///
-/// A single node is coordinator and shard. In a larger cluster node 0 coordinates, and the others are shards.
-struct Partitions: Sendable {
-    static let count = 8
-    static let coordinator = NodeID(0)
-
-    let nodes: Int
-
-    var shards: Range<Int> { nodes == 1 ? 0..<1 : 1..<nodes }
-
-    func shard(of key: Int64) -> NodeID {
-        NodeID(UInt32(shards.lowerBound + Int(key & Int64(Self.count - 1)) % shards.count))
-    }
-}
-
-extension NodeSet {
-    init(_ node: NodeID) { self.init(Int(node.rawValue)) }
-
-    /// Calls `body` with each node, in ascending order.
-    func forEachNode(_ body: (NodeID) -> Void) {
-        var rest = rawValue
-        while rest != 0 {
-            body(NodeID(UInt32(rest.trailingZeroBitCount)))
-            rest &= rest - 1
-        }
-    }
+extension TransactionService {
+    /// The number of partitions. A key's partition is its remainder by this, and a store deals them out to its shards.
+    @inlinable package static var partitions: Int { 8 }
 }

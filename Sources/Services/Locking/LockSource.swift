@@ -33,7 +33,7 @@ public struct LockSource: OperationSource {
         firstLock = options.keyPrefix.map(Self.firstLock(named:)) ?? 0
         holdNanoseconds = options.holdNanoseconds
         leaseMilliseconds = UInt32(
-            min(max(1, options.leaseNanoseconds / 1_000_000), UInt64(LockRequest.longestLeaseMilliseconds)))
+            min(max(1, options.leaseNanoseconds / 1_000_000), UInt64(LockService.longestLeaseMilliseconds)))
         random = SeededGenerator(seed: options.seed).split(UInt64(user))
         func weight(_ kind: String) -> Double {
             options.mix.shares.first { $0.kind == kind }.map { Double($0.weight) } ?? 0

@@ -26,11 +26,11 @@ public struct BankRequest: Hashable, Sendable {
 
 extension BankRequest {
     /// Account numbers are below this.
-    public static let accountLimit: UInt32 = 1 << 24
+    public static let accountLimit: UInt32 = BankOperation.accountLimit
     /// Largest amount and opening balance.
-    public static let amountLimit: Int64 = 1 << 32
+    public static let amountLimit: Int64 = BankOperation.amountLimit
     /// The maximum number of accounts that one `BALANCES` reads or one `TRANSFER` pays.
-    public static let rangeLimit: UInt32 = 1_000
+    public static let rangeLimit: UInt32 = BankOperation.rangeLimit
 }
 
 extension BankRequest: ClientRequest {

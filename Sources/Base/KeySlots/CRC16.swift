@@ -1,6 +1,7 @@
 /// CRC-16/XMODEM, with which Redis Cluster finds a key's slot.
 public enum CRC16 {
     /// The checksum of `bytes`.
+    @inlinable
     public static func hash(_ bytes: UnsafeRawBufferPointer) -> UInt16 {
         var checksum: UInt16 = 0
         for byte in bytes {
@@ -12,6 +13,7 @@ public enum CRC16 {
 
     /// The checksum of a key's hash tag, as defined by the Redis Cluster specification: the text between the first `{`
     /// and the next `}`. If that is empty or missing, the whole key is used. Keys with the same tag share a slot.
+    @inlinable
     public static func hashOfKey(_ bytes: UnsafeRawBufferPointer) -> UInt16 {
         guard let open = bytes.firstIndex(of: UInt8(ascii: "{")),
             let close = bytes[(open + 1)...].firstIndex(of: UInt8(ascii: "}")), close > open + 1

@@ -58,12 +58,12 @@ public struct TransactionSource: OperationSource {
 
     private mutating func steps(of kind: TransactionKind, in space: inout Space) -> [(TransactionPlan.Action, Int)] {
         let first = space.sampler.next(&random)
-        let partition = first % Partitions.count
+        let partition = first % TransactionService.partitions
         switch kind {
         case .writeSkew: return [(.read, first), (.read, first ^ 1), (.append, first ^ random.below(2))]
-        case .bankAudit: return (0..<Partitions.count).map { (.read, first - partition + $0) }
+        case .bankAudit: return (0..<TransactionService.partitions).map { (.read, first - partition + $0) }
         case .bank:
-            let goesUp = partition == 0 || (partition < Partitions.count - 1 && random.chance(0.5))
+            let goesUp = partition == 0 || (partition < TransactionService.partitions - 1 && random.chance(0.5))
             let second = goesUp ? first + 1 : first - 1
             return [(.read, first), (.read, second), (.write, first), (.write, second)]
         case .listAppend, .long, .ycsb:
@@ -87,8 +87,9 @@ public struct TransactionSource: OperationSource {
 
     /// The key near `index` that is in a partition; `index` itself if the partition has none.
     private static func move(_ index: Int, to partition: Int, _ space: Space) -> Int {
-        let near = index - index % Partitions.count + partition
-        return near < space.count ? near : near >= Partitions.count ? near - Partitions.count : index
+        let near = index - index % TransactionService.partitions + partition
+        return near < space.count
+            ? near : near >= TransactionService.partitions ? near - TransactionService.partitions : index
     }
 
     /// Returns nil, because an operation is a whole transaction.
@@ -111,7 +112,7 @@ public struct TransactionSource: OperationSource {
             let space = KeySpace(plan.kind)
             for step in plan.steps where step.action != .read && written[space, default: []].count < mostFinalReads {
                 // An audit reads whole branches.
-                let unit = Int64(space == .account ? Partitions.count : 1)
+                let unit = Int64(space == .account ? TransactionService.partitions : 1)
                 let first = step.key / unit * unit
                 guard first - space.firstKey(in: options) >= mostFinalReads else { continue }
                 written[space, default: []].formUnion(first..<first + unit)

@@ -1,4 +1,4 @@
-import Locks
+import Locking
 import ProtocolKit
 import Workload
 

@@ -1,5 +1,5 @@
 import ByteCoding
-import Locks
+import Locking
 import ProtocolKit
 import Workload
 

@@ -1,6 +1,9 @@
 import ProtocolKit
 
 extension LockService {
+    /// The longest lease that a load asks for.
+    @inlinable package static var longestLeaseMilliseconds: UInt32 { 3_600_000 }
+
     /// Two of the usual 16 clients for each lock, so that about every second request meets a holder. A hold is about as
     /// long as a round trip to the fastest server, so the rate of grants still depends on the service.
     public static var loadDefaults: LoadDefaults { LoadDefaults(keyCount: 8, holdNanoseconds: .microseconds(100)) }

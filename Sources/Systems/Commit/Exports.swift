@@ -1,0 +1,2 @@
+// The bank service was released as part of this module.
+@_exported import Banking

@@ -1,0 +1,2 @@
+// The lock service was released as part of this module.
+@_exported import Locking
