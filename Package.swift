@@ -207,13 +207,45 @@ let package = Package(
                 "UserText", "Verification", "Workload",
             ], path: "Sources/Bench/LoadGeneration", swiftSettings: timed),
         .target(
+            name: "InputFiles", dependencies: ["Records", "UserText", .product(name: "Yams", package: "Yams")],
+            path: "Sources/Bench/InputFiles", swiftSettings: untimed),
+        .target(
+            name: "Deployments",
+            dependencies: [
+                "CKeeper", "InputFiles", "LoadGeneration", "LoopbackRuntime", "Measurement", "ProtocolKit", "Ranks",
+                "Records", "UserText", "Verification", "Workload",
+            ], path: "Sources/Bench/Deployments", swiftSettings: untimed),
+        .target(
+            name: "SystemFiles",
+            dependencies: [
+                "InputFiles", "ProtocolKit", "Records", "UserText", .product(name: "Yams", package: "Yams"),
+            ], path: "Sources/Bench/SystemFiles", swiftSettings: untimed),
+        .target(
+            name: "Health",
+            dependencies: [
+                "Deployments", "InputFiles", "LoadGeneration", "LoopbackRuntime", "Measurement", "ProtocolKit",
+                "Records", "UserText", "Verification",
+            ], path: "Sources/Bench/Health", swiftSettings: untimed),
+        .target(
+            name: "RESPServers",
+            dependencies: [
+                "ByteCoding", "Deployments", "LoadGeneration", "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP",
+                "Records", "UserText", "Verification",
+            ], path: "Sources/Bench/RESPServers", swiftSettings: untimed),
+        .target(
             name: "Harness",
             dependencies: [
-                "ByteCoding", "CKeeper", "LoadGeneration", "LoopbackRuntime", "Measurement", "Migration", "Placement",
-                "ProtocolKit", "RESP", "Ranks", "Records", "Simulation", "ThreadLocks", "UserText", "Verification",
-                "Workload", .product(name: "Yams", package: "Yams"),
+                "Deployments", "InputFiles", "LoadGeneration", "LoopbackRuntime", "Measurement", "Migration",
+                "Placement", "ProtocolKit", "RESPServers", "Ranks", "Records", "Simulation", "SystemFiles",
+                "ThreadLocks", "UserText", "Verification", "Workload", .product(name: "Yams", package: "Yams"),
             ], path: "Sources/Bench/Harness", swiftSettings: untimed),
 
+        .target(
+            name: "RankJobs",
+            dependencies: [
+                "ByteCoding", "Harness", "InputFiles", "LoadGeneration", "LoopbackRuntime", "Measurement",
+                "ProtocolKit", "Ranks", "Records", "UserText", "Verification", "Workload",
+            ], path: "Sources/Bench/RankJobs", swiftSettings: untimed),
         .target(
             name: "Torture",
             dependencies: [
@@ -228,8 +260,8 @@ let package = Package(
         .target(
             name: "Gates",
             dependencies: [
-                "Analysis", "Harness", "LoadGeneration", "LoopbackRuntime", "Measurement", "ProtocolKit", "Records",
-                "Simulation", "Statistics", "UserText", .product(name: "Yams", package: "Yams"),
+                "Analysis", "Harness", "InputFiles", "LoadGeneration", "LoopbackRuntime", "Measurement", "ProtocolKit",
+                "Records", "Simulation", "Statistics", "UserText", .product(name: "Yams", package: "Yams"),
             ], path: "Sources/Bench/Gates", swiftSettings: untimed),
         .target(
             name: "Reporting",
@@ -240,9 +272,10 @@ let package = Package(
         .target(
             name: "CoordbenchCommand",
             dependencies: [
-                "Analysis", "ByteCoding", "CJemalloc", "Gates", "Harness", "Isolation", "LoadGeneration",
-                "LoopbackRuntime", "Measurement", "Placement", "ProtocolKit", "RESP", "Ranks", "Records", "Reporting",
-                "Simulation", "ThreadLocks", "Torture", "UserText", "Verification", "Workload",
+                "Analysis", "ByteCoding", "CJemalloc", "Gates", "Harness", "Health", "InputFiles", "Isolation",
+                "LoadGeneration", "LoopbackRuntime", "Measurement", "Placement", "ProtocolKit", "RESP", "RESPServers",
+                "RankJobs", "Ranks", "Records", "Reporting", "Simulation", "SystemFiles", "ThreadLocks", "Torture",
+                "UserText", "Verification", "Workload",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ], path: "Sources/Tools/CoordbenchCommand", swiftSettings: untimed),
         // The runtimes are specialised for every system. There is one target per family, so that they compile in
@@ -279,9 +312,10 @@ let package = Package(
         .target(
             name: "RealSystems",
             dependencies: [
-                "Banking", "ByteCoding", "CClientLibraries", "CLinux", "CSeccomp", "Harness", "Isolation", "KeySlots",
-                "KeyValue", "LoadGeneration", "Locking", "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP",
-                "Ranks", "Records", "Redlock", "Transactional", "UserText", "Verification", "Workload",
+                "Banking", "ByteCoding", "CClientLibraries", "CLinux", "CSeccomp", "Deployments", "Health",
+                "InputFiles", "Isolation", "KeySlots", "KeyValue", "LoadGeneration", "Locking", "LoopbackRuntime",
+                "Measurement", "ProtocolKit", "RESP", "RESPServers", "Ranks", "Records", "Redlock", "SystemFiles",
+                "Transactional", "UserText", "Verification", "Workload",
             ], path: "Sources/Drivers/RealSystems", swiftSettings: drivers),
         .target(
             name: "Systems",
@@ -289,19 +323,19 @@ let package = Package(
                 "Commit", "CommitRuntimes", "Consensus", "ConsensusRuntimes", "Database", "DatabaseRuntimes",
                 "FileSystem", "FileSystemRuntimes", "Harness", "LedgerRuntimes", "Ledgers", "LoadGeneration",
                 "LockRuntimes", "LockServiceRuntimes", "LockServices", "Locks", "Placement", "ProtocolKit",
-                "RealSystems", "Records", "Routing", "RoutingRuntimes", "ThreadLocks", "TransactionRuntimes",
-                "Transactions",
+                "RESPServers", "RealSystems", "Records", "Routing", "RoutingRuntimes", "ThreadLocks",
+                "TransactionRuntimes", "Transactions",
             ], path: "Sources/Catalogue/Systems", swiftSettings: timedInRelease),
         .executableTarget(
-            name: "coordbench", dependencies: ["CoordbenchCommand", "Harness", "Systems"],
+            name: "coordbench", dependencies: ["CoordbenchCommand", "InputFiles", "Systems"],
             path: "Sources/Tools/coordbench", swiftSettings: untimed, plugins: ["Distribute"]),
         .plugin(name: "Distribute", capability: .buildTool()),
         .target(
             name: "FuzzTargets",
             dependencies: [
-                "Analysis", "ByteCoding", "Gates", "Harness", "Isolation", "KeyValue", "LoopbackRuntime", "Measurement",
-                "ProtocolKit", "RESP", "RealSystems", "Records", "Simulation", "Systems", "UserText", "Verification",
-                "Workload",
+                "Analysis", "ByteCoding", "Gates", "Harness", "InputFiles", "Isolation", "KeyValue", "LoopbackRuntime",
+                "Measurement", "ProtocolKit", "RESP", "RealSystems", "Records", "Simulation", "SystemFiles", "Systems",
+                "UserText", "Verification", "Workload",
             ], path: "Sources/Tools/FuzzTargets", swiftSettings: timedInRelease),
 
         // tests
@@ -358,8 +392,9 @@ let package = Package(
         .testTarget(
             name: "LockServicesTests",
             dependencies: [
-                "ByteCoding", "Harness", "KeyValue", "LoadGeneration", "LockServices", "Locks", "LoopbackRuntime",
-                "Measurement", "ProtocolKit", "RESP", "Records", "Redlock", "Simulation", "Workload",
+                "ByteCoding", "Deployments", "Harness", "InputFiles", "KeyValue", "LoadGeneration", "LockServices",
+                "Locks", "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP", "RESPServers", "Records", "Redlock",
+                "Simulation", "Workload",
             ], path: "Tests/Systems/LockServicesTests", swiftSettings: tests),
         .testTarget(
             name: "CommitTests",
@@ -402,15 +437,16 @@ let package = Package(
         .testTarget(
             name: "HarnessTests",
             dependencies: [
-                "ByteCoding", "Commit", "Consensus", "Harness", "KeyValue", "LoadGeneration", "Locks",
-                "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP", "Ranks", "Records", "Simulation", "Statistics",
-                "Systems", "ThreadLocks", "Tier", "Verification", "Workload",
+                "ByteCoding", "Commit", "Consensus", "Deployments", "Harness", "InputFiles", "KeyValue",
+                "LoadGeneration", "Locks", "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP", "RESPServers",
+                "RankJobs", "Ranks", "Records", "Simulation", "Statistics", "Systems", "ThreadLocks", "Tier",
+                "Verification", "Workload",
             ], path: "Tests/Bench/HarnessTests", swiftSettings: tests),
         .testTarget(
             name: "AnalysisTests",
             dependencies: [
-                "Analysis", "Gates", "Harness", "LoadGeneration", "Measurement", "ProtocolKit", "Records", "Statistics",
-                "Systems", "Verification", "Workload",
+                "Analysis", "Gates", "Harness", "InputFiles", "LoadGeneration", "Measurement", "ProtocolKit", "Records",
+                "Statistics", "Systems", "Verification", "Workload",
             ], path: "Tests/Bench/AnalysisTests", swiftSettings: tests),
         .testTarget(
             name: "ReportingTests",
@@ -421,8 +457,9 @@ let package = Package(
             exclude: ["Golden"], swiftSettings: tests),
         .testTarget(
             name: "RealSystemsTests",
-            dependencies: ["ByteCoding", "Harness", "ProtocolKit", "RealSystems", "Workload"],
-            path: "Tests/Drivers/RealSystemsTests", swiftSettings: tests),
+            dependencies: [
+                "ByteCoding", "Harness", "InputFiles", "ProtocolKit", "RealSystems", "SystemFiles", "Workload",
+            ], path: "Tests/Drivers/RealSystemsTests", swiftSettings: tests),
         .testTarget(
             name: "FuzzTargetsTests",
             dependencies: [
@@ -433,10 +470,10 @@ let package = Package(
         .testTarget(
             name: "CommandTests",
             dependencies: [
-                "Analysis", "ByteCoding", "Consensus", "CoordbenchCommand", "Gates", "Harness", "Isolation", "KeyValue",
-                "Ledgers", "LoadGeneration", "LoopbackRuntime", "Measurement", "Placement", "ProtocolKit", "RESP",
-                "Records", "Simulation", "Statistics", "Systems", "Tier", "Torture", "UserText", "Verification",
-                "Workload", .product(name: "Yams", package: "Yams"),
+                "Analysis", "ByteCoding", "Consensus", "CoordbenchCommand", "Gates", "Harness", "InputFiles",
+                "Isolation", "KeyValue", "Ledgers", "LoadGeneration", "LoopbackRuntime", "Measurement", "Placement",
+                "ProtocolKit", "RESP", "Records", "Simulation", "Statistics", "Systems", "Tier", "Torture", "UserText",
+                "Verification", "Workload", .product(name: "Yams", package: "Yams"),
             ], path: "Tests/Tools/CommandTests",
             exclude: [
                 "first_screen.py", "Lies/products", "OwnSystems/replicas.py", "OwnSystems/store.py",

@@ -1,6 +1,7 @@
-import Records
 import Analysis
 import Harness
+import InputFiles
+import Records
 import Yams
 
 extension GateCheckReader {

@@ -1,5 +1,6 @@
 import Analysis
 import Harness
+import InputFiles
 import ProtocolKit
 import Records
 import Yams

@@ -1,5 +1,6 @@
 import Analysis
 import Harness
+import InputFiles
 import ProtocolKit
 import Records
 import Yams
@@ -31,19 +32,19 @@ package struct GateFile {
 
     let path: String
     let catalogue: SystemCatalogue
-    let yaml: ScenarioFile
+    let yaml: YAMLFile
 
     init(path: String, catalogue: SystemCatalogue) {
         self.path = path
         self.catalogue = catalogue
-        yaml = ScenarioFile(path: path)
+        yaml = YAMLFile(path: path)
     }
 
     /// Reads a file from disk, or the shipped gate of that name.
     ///
     /// - Throws: `ScenarioError` if it can't be read or is wrong, with line and column.
     package static func read(_ path: String, catalogue: SystemCatalogue) throws(ScenarioError) -> Gate {
-        let text = try isShipped(path) ? Distribution.current.gates[path] : ScenarioFile.text(of: path)
+        let text = try isShipped(path) ? Distribution.current.gates[path] : InputFile.text(of: path)
         return try parse(text ?? "", path: path, catalogue: catalogue)
     }
 

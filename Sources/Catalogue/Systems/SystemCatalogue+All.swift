@@ -16,6 +16,7 @@ import LockServices
 import Locks
 import Placement
 import ProtocolKit
+import RESPServers
 import RealSystems
 import Records
 import Routing
@@ -49,7 +50,8 @@ extension SystemCatalogue {
         var load = singleServer.load
         load.compiled = .lean()
         catalogue.addServersElsewhere(load: load)
-        catalogue.addRealSystems(singleServerLoad: load)
+        for product in OutsideEntry.products(singleServerLoad: load) { catalogue.add(CatalogueEntry(product)) }
+        catalogue.files = SystemFileShelf(describe: OutsideEntry.described)
         catalogue.markChecked()
         return catalogue
     }()

@@ -1,8 +1,9 @@
-import Records
 import Analysis
 import ArgumentParser
 import Gates
 import Harness
+import InputFiles
+import Records
 import Reporting
 
 /// `coordbench baseline`

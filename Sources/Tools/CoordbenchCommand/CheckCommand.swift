@@ -1,7 +1,8 @@
-import Records
 import ArgumentParser
 import Harness
+import InputFiles
 import Isolation
+import Records
 import Verification
 
 /// `coordbench check`

@@ -1,5 +1,6 @@
-import Records
 import Harness
+import InputFiles
+import Records
 
 /// The comparison requested on the command line.
 struct PairedRequest {
@@ -166,6 +167,6 @@ enum DesignText {
         return TextTable(header: ["arm", "is", "trial of the first block", "warm-up", "window"], rows: rows).text
             + "\n\(design.estimatedBlocks) blocks\(design.hasWarmUpBlock ? " and a warm-up block" : ""), "
             + "\(design.estimatedTrials) trials, about \(Quantity.describe(nanoseconds: design.estimatedNanoseconds))"
-            + (RankJob.current?.text(of: design.cells.flatMap { [$0.a, $0.b] }) ?? "")
+            + (Launch.job?.text(of: design.cells.flatMap { [$0.a, $0.b] }) ?? "")
     }
 }

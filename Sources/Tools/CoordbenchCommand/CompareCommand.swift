@@ -2,6 +2,7 @@ import Analysis
 import ArgumentParser
 import Gates
 import Harness
+import InputFiles
 import LoadGeneration
 import Records
 import Reporting

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Glibc
 import Harness
+import InputFiles
 import Measurement
 import Records
 import Synchronization
@@ -50,6 +51,9 @@ private let offered = Mutex(SystemCatalogue())
 extension SystemCatalogue {
     /// The systems that this program offers.
     static var offered: SystemCatalogue { CoordbenchCommand.offered.withLock { $0 } }
+
+    /// Lets the offered systems run on the ranks of a job.
+    static func offer(on job: any Job) { CoordbenchCommand.offered.withLock { $0.job = job } }
 }
 
 /// Runs the command line with these systems on the main thread, and ends the process with the documented code. A

@@ -1,11 +1,14 @@
 import Analysis
 import Gates
 import Harness
+import Health
+import InputFiles
 import LoadGeneration
 import LoopbackRuntime
 import Measurement
 import Placement
 import ProtocolKit
+import RESPServers
 import Ranks
 import Records
 import ThreadLocks

@@ -1,6 +1,7 @@
 import Analysis
 import Gates
 import Harness
+import InputFiles
 import LoadGeneration
 import Records
 import Reporting

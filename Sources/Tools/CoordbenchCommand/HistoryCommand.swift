@@ -1,8 +1,9 @@
-import Records
 import Analysis
 import ArgumentParser
 import Foundation
 import Harness
+import InputFiles
+import Records
 import Reporting
 
 /// `coordbench history`

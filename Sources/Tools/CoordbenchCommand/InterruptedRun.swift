@@ -1,4 +1,5 @@
 import Harness
+import InputFiles
 import Ranks
 import Records
 import UserText
@@ -18,7 +19,7 @@ struct InterruptedRun {
         if results.run.isComplete {
             throw ScenarioError("the run in \(folder) is complete; there is nothing to resume", at: place)
         }
-        guard results.run.ranks == RankJob.current?.exchange.size else {
+        guard results.run.ranks == Launch.job?.exchange.size else {
             let how =
                 results.run.ranks.map { "as \($0) ranks; resume it with mpirun -n \($0)" }
                 ?? "without MPI; resume it so"

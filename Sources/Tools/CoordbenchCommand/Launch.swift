@@ -1,6 +1,8 @@
 import Foundation
 import Glibc
 import Harness
+import InputFiles
+import RankJobs
 import Ranks
 
 /// The program's start when a launcher such as `mpirun` has started it as one of several ranks.
@@ -11,6 +13,9 @@ enum Launch {
     private static let solitary = [
         "calibrate", "torture", "baseline", "history", "floor", "limit", "tune", "checkpoints", "clean",
     ]
+
+    /// The job of this process; nil unless it is rank 0 of one.
+    static var job: RankJob? { SystemCatalogue.offered.job as? RankJob }
 
     /// Takes this process's part in a job. It returns only in the process that is to run the command.
     static func takePart(in command: String?) throws {
@@ -37,17 +42,19 @@ enum Launch {
     }
 
     private static func work(_ link: RankLink) {
-        guard let isFinished = RankJob.join(link, catalogue: .offered, executable: Terminal.executable) else {
-            atexit { RankJob.current?.exchange.closeServices() }
-            return
+        switch RankJob.join(link, catalogue: .offered, executable: Terminal.executable) {
+        case .leading(let job):
+            SystemCatalogue.offer(on: job)
+            atexit { Launch.job?.exchange.closeServices() }
+        case .served(let isFinished):
+            if !isFinished { Terminal.note("Error: rank \(link.rank) gives up, since rank 0 has died or stalled") }
+            exit(isFinished ? ExitStatus.done.rawValue : Messenger.lossCode)
         }
-        if !isFinished { Terminal.note("Error: rank \(link.rank) gives up, since rank 0 has died or stalled") }
-        exit(isFinished ? ExitStatus.done.rawValue : Messenger.lossCode)
     }
 
     /// The status with which the command ends. A run that was stopped by the loss of a rank says so.
     static func status(for status: ExitStatus) -> ExitStatus {
-        guard status == .interrupted, let trouble = RankJob.current?.exchange.trouble else { return status }
+        guard status == .interrupted, let trouble = Launch.job?.exchange.trouble else { return status }
         Terminal.note("Error: \(trouble)")
         return .unavailable
     }

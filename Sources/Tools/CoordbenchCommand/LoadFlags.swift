@@ -1,5 +1,6 @@
 import ArgumentParser
 import Harness
+import InputFiles
 import Records
 
 /// The settings of a scenario as flags: the same names, units and bounds, since the same code reads both.

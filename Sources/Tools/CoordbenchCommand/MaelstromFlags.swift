@@ -1,5 +1,6 @@
 import ArgumentParser
 import Harness
+import SystemFiles
 
 /// The flags that name Maelstrom nodes without a system file.
 struct MaelstromFlags: ParsableArguments {

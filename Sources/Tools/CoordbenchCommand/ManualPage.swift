@@ -1,6 +1,7 @@
 import ArgumentParser
 import Foundation
 import Harness
+import InputFiles
 
 /// The manual page, made of the same texts as `--help`.
 enum ManualPage {

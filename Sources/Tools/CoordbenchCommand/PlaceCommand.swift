@@ -1,5 +1,6 @@
 import ArgumentParser
 import Harness
+import InputFiles
 import Placement
 import ProtocolKit
 import UserText

@@ -1,4 +1,5 @@
 import Harness
+import InputFiles
 import LoopbackRuntime
 import Placement
 import UserText

@@ -1,5 +1,7 @@
 import ArgumentParser
 import Harness
+import InputFiles
+import RankJobs
 import Ranks
 
 /// The flags of a run under `mpirun` or `srun`.
@@ -31,7 +33,7 @@ struct RankFlags: ParsableArguments {
 
     /// Sets the job's ranks up, if there is a job.
     func prepare() throws {
-        guard let job = RankJob.current else {
+        guard let job = Launch.job else {
             let given = [
                 ("--node-ranks", nodeRanks != nil), ("--load-ranks", loadRanks != nil),
                 ("--interface", interface != nil),

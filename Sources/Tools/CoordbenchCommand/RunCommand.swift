@@ -158,7 +158,8 @@ struct RunCommand: ParsableCommand {
         }
         if dryRun {
             return try Terminal.write(
-                plan: format == .json ? JSONText.of(plan) : plan.text, of: plan.trials, isJSON: format == .json)
+                plan: format == .json ? JSONText.of(plan) : plan.text + (Launch.job?.text(of: plan.trials) ?? ""),
+                of: plan.trials, isJSON: format == .json)
         }
         try DebugBuild.refuse(unless: allowDebug || plan.trials.allSatisfy(\.runsInSimulator))
         try plan.trials.forEach(SystemCatalogue.offered.checkPrograms)

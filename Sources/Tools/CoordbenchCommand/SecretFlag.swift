@@ -1,6 +1,7 @@
 import ArgumentParser
 import Glibc
 import Harness
+import InputFiles
 import LoopbackRuntime
 import Records
 import UserText

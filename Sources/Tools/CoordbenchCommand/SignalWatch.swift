@@ -32,7 +32,7 @@ final class SignalWatch {
         source.setEventHandler(handler: Self.handler(interruption, message, reading: ends[0]))
         source.activate()
         interruption.onReport { Terminal.note($0) }
-        if let exchange = RankJob.current?.exchange {
+        if let exchange = Launch.job?.exchange {
             exchange.onStop {
                 guard interruption.request() else { return }
                 Terminal.note("\n" + (exchange.trouble.map { "\($0); " } ?? "") + Self.stopping)
@@ -72,7 +72,7 @@ final class SignalWatch {
             while Glibc.read(descriptor, &byte, 1) == 1 {
                 guard interruption.request() else {
                     // A batch system signals each of a job's processes, so rank 0 hears of one signal many times.
-                    if RankJob.current != nil { continue }
+                    if Launch.job != nil { continue }
                     for words in interruption.lastWords { Terminal.note("warning: \(words)") }
                     _exit(ExitStatus.interrupted.rawValue)
                 }

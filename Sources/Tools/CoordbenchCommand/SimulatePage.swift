@@ -1,5 +1,6 @@
 import Glibc
 import Harness
+import InputFiles
 import ProtocolKit
 import Records
 import Reporting

@@ -1,7 +1,8 @@
-import Records
 import Foundation
 import Harness
+import InputFiles
 import ProtocolKit
+import Records
 import Simulation
 import UserText
 import Workload

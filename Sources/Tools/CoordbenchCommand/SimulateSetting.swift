@@ -1,4 +1,5 @@
 import Harness
+import InputFiles
 import ProtocolKit
 import Records
 import Simulation

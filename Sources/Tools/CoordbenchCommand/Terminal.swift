@@ -15,7 +15,7 @@ enum Terminal {
         case errors = 2
 
         /// `mpirun` gives its ranks a terminal, wherever its own output goes.
-        var isTerminal: Bool { isatty(rawValue) == 1 && RankJob.current == nil }
+        var isTerminal: Bool { isatty(rawValue) == 1 && Launch.job == nil }
     }
 
     /// Writes a result to standard output and makes sure that it got there.

@@ -1,6 +1,7 @@
-import Records
 import ArgumentParser
 import Harness
+import InputFiles
+import Records
 
 /// The flag for the length of a turn, during which one cluster is under load.
 struct TurnFlags: ParsableArguments {

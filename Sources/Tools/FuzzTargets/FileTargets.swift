@@ -6,6 +6,7 @@ import Measurement
 import ProtocolKit
 import Records
 import Simulation
+import SystemFiles
 import Systems
 import Verification
 import Workload

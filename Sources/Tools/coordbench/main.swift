@@ -1,5 +1,5 @@
 import CoordbenchCommand
-import Harness
+import InputFiles
 import Systems
 
 // The plugin `Distribute` generates `distribution`.

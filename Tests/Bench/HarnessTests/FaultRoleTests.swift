@@ -4,6 +4,7 @@ import Systems
 import Testing
 
 @testable import Harness
+@testable import InputFiles
 @testable import Records
 
 @Suite("Faults that name a role")

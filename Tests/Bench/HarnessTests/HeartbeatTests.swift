@@ -2,7 +2,9 @@ import Dispatch
 import LoopbackRuntime
 import Testing
 
+@testable import Deployments
 @testable import Harness
+@testable import RESPServers
 
 @Suite("A trial's heartbeat")
 struct HeartbeatTests {

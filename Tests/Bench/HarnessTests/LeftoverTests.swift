@@ -1,8 +1,10 @@
 import Synchronization
 import Testing
 
+@testable import Deployments
 @testable import Harness
 @testable import LoadGeneration
+@testable import RESPServers
 
 @Suite("Telling a load's names from an application's")
 struct LeftoverTests {

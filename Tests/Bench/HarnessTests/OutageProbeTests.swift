@@ -6,6 +6,7 @@ import Records
 import Testing
 import Verification
 
+@testable import Deployments
 @testable import Harness
 @testable import LoadGeneration
 

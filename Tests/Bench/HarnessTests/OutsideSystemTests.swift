@@ -8,7 +8,9 @@ import Records
 import Testing
 import Verification
 
+@testable import Deployments
 @testable import Harness
+@testable import InputFiles
 
 /// A server that the harness knows only through a driver and a deployment.
 private struct Stranger: OutsideSystem {

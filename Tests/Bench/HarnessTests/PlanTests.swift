@@ -2,8 +2,11 @@ import ProtocolKit
 import Systems
 import Testing
 
+@testable import Deployments
 @testable import Harness
+@testable import InputFiles
 @testable import LoadGeneration
+@testable import RESPServers
 @testable import Records
 
 @Suite("A plan")

@@ -3,7 +3,9 @@ import Measurement
 import ProtocolKit
 import Synchronization
 
+@testable import Deployments
 @testable import Harness
+@testable import InputFiles
 @testable import LoadGeneration
 @testable import Records
 

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import Harness
+@testable import InputFiles
 @testable import Records
 
 @Suite("Settings whose text has two readings")

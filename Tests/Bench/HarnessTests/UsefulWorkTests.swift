@@ -6,6 +6,7 @@ import Testing
 
 @testable import Harness
 @testable import LoadGeneration
+@testable import RESPServers
 @testable import Records
 
 @Suite("Throughput is useful work")

@@ -1,16 +1,16 @@
 import Harness
+import InputFiles
 import Testing
 
 @testable import RealSystems
 
 /// Reads the value of `--connect` for a system, or for none if the name is empty.
 func servers(_ system: String, _ text: String) throws -> [ServerURL] {
-    var catalogue = SystemCatalogue()
-    catalogue.add(EtcdSystem.self)
-    catalogue.add(ZooKeeperSystem.self)
-    catalogue.add(ConsulSystem.self)
-    catalogue.add(PostgreSQLSystem.self)
-    catalogue.add(RedisSystem.self)
+    let products = [
+        OutsideEntry(EtcdSystem.self), OutsideEntry(ZooKeeperSystem.self), OutsideEntry(ConsulSystem.self),
+        OutsideEntry(PostgreSQLSystem.self), OutsideEntry(RedisSystem.self),
+    ]
+    let catalogue = SystemCatalogue(products.map { CatalogueEntry($0) })
     return try AddressReader(for: [system], in: catalogue).servers(in: [Placed(text, at: .builtIn)])[0]
 }
 

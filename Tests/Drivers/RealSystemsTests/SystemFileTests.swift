@@ -1,5 +1,7 @@
 import ByteCoding
 import Harness
+import InputFiles
+import SystemFiles
 import Testing
 
 @testable import RealSystems

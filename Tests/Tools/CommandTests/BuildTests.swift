@@ -1,5 +1,6 @@
 import Foundation
 import Harness
+import InputFiles
 import LoadGeneration
 import Testing
 

@@ -7,7 +7,8 @@ import Testing
 struct GenericCodeTests {
     /// The code that exists for certain systems or services, and the reader of YCSB's files.
     private static let specific = [
-        "Records/Record/ReleasedServices.swift", "Harness/RedisProtocol/", "Harness/InProcess/",
+        "Records/Record/ReleasedServices.swift", "RESPServers/", "Deployments/Addresses/ServerURL+Redis.swift",
+        "Harness/Plan/MatrixExpansion+Connect.swift", "Harness/InProcess/",
         "Harness/Scenario/WorkloadFile.swift", "Reporting/Answers/Topic+",
     ]
     /// Words that mean something else in these files, such as a release build.

@@ -28,14 +28,26 @@ struct ManifestTests {
         var targets: [Target]
     }
 
-    /// The build catches only some of these errors, depending on the build order.
-    @Test("every target declares the targets that it imports, and no others, and is rebuilt after all below it")
-    func imports() async throws {
+    private func targets() async throws -> [Manifest.Target] {
         // The build folder is locked while the tests run.
         let dump = try await TemporaryFolder.with { scratch in
             try await Command.run([], shell: "exec swift package --scratch-path '\(scratch.path)' dump-package")
         }
-        let targets = try JSONDecoder().decode(Manifest.self, from: Data(dump.output.utf8)).targets
+        return try JSONDecoder().decode(Manifest.self, from: Data(dump.output.utf8)).targets
+    }
+
+    @Test("a change to the harness, or to an algorithm that the drivers don't run, rebuilds no driver")
+    func drivers() async throws {
+        let targets = try await targets()
+        let algorithms = targets.filter { $0.path?.hasPrefix("Sources/Systems/") == true }.map(\.name)
+        let drivers = try #require(targets.first { $0.name == "RealSystems" })
+        #expect(drivers.rebuiltAfter.intersection(algorithms + ["Harness"]) == ["Redlock"])
+    }
+
+    /// The build catches only some of these errors, depending on the build order.
+    @Test("every target declares the targets that it imports, and no others, and is rebuilt after all below it")
+    func imports() async throws {
+        let targets = try await targets()
         let names = Set(targets.map(\.name))
         for target in targets where target.type != "system" && target.type != "plugin" {
             let folder = Command.package.appendingPathComponent(try #require(target.path))

@@ -1,5 +1,6 @@
 import Foundation
 import Harness
+import InputFiles
 import Systems
 import Testing
 

@@ -100,7 +100,7 @@ package struct BuildWorkshop: Sendable {
     private func checkOut(_ commit: String, in tree: String) throws(BuildError) {
         func refuse(_ reason: String) -> BuildError { .cannotKeep(path: tree, reason: reason) }
         if FileManager.default.fileExists(atPath: "\(tree)/.git") {
-            let ended = try ChildProgram.run(
+            let ended = try ChildProgram.runTool(
                 ["git", "-C", tree, "checkout", "--quiet", "--detach", "--force", commit], interruption: interruption)
             guard ended.status != 0 else { return }
             // Recreate a broken work tree.
@@ -111,7 +111,7 @@ package struct BuildWorkshop: Sendable {
     }
 
     private func git(_ words: [String], or refuse: (String) -> BuildError) throws(BuildError) -> String {
-        let ended = try ChildProgram.run(["git", "-C", repository] + words, interruption: interruption)
+        let ended = try ChildProgram.runTool(["git", "-C", repository] + words, interruption: interruption)
         let said = ended.output.trimmingCharacters(in: .whitespacesAndNewlines)
         guard ended.status == 0 else { throw refuse(said) }
         return said
@@ -128,7 +128,7 @@ package struct BuildWorkshop: Sendable {
         let flags =
             ["-c", "release", "--product", "coordbench", "-debug-info-format", "none"]
             + speed.filter { !manifest.contains($0) }.flatMap { ["-Xswiftc", $0] }
-        let ended = try ChildProgram.run(
+        let ended = try ChildProgram.runTool(
             ["swift", "build", "--package-path", package] + flags, log: log, interruption: interruption)
         if interruption.isRequested { throw .interrupted }
         guard ended.status == 0 else {

@@ -1,3 +1,5 @@
+import InputFiles
+
 /// The interface between a program that measures and the program whose nodes it measures, when they are two builds.
 ///
 /// It consists of the arguments of `coordbench node`, the lines `ready` and `members` on its standard streams, the
@@ -23,7 +25,7 @@ package enum NodeInterface {
         let words =
             [executable, "node", "--interface", "--system", system, "--id", "0", "--nodes", "\(nodes)"]
             + ["--durability", "memory"] + arguments
-        let ended = try ChildProgram.run(words, seconds: 30)
+        let ended = try ChildProgram.runTool(words, seconds: 30)
         guard ended.status == 0 else {
             let said = ended.output.split(separator: "\n").first.map(String.init) ?? "exit code \(ended.status)"
             let isOlder = said.contains("--interface")

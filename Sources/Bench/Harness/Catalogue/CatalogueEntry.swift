@@ -10,7 +10,7 @@ public struct CatalogueEntry: Sendable {
     /// Starts nodes and drives a load on them; nil for subjects without nodes that exchange messages.
     package private(set) var cluster: ClusterEntry?
     /// Drives a load on servers, including external ones; nil for subjects without servers.
-    private(set) var client: LoadEntry?
+    package private(set) var client: LoadEntry?
     package private(set) var aliases: [String] = []
     /// The system file or Maelstrom node, as the user named it; nil for a system of the catalogue.
     package var file: String?
@@ -37,18 +37,4 @@ public struct CatalogueEntry: Sendable {
     ) {
         (self.descriptor, self.service, self.subject, self.run) = (descriptor, service, subject, run)
     }
-}
-
-/// The operations of a service, as scenarios need to know them.
-package struct ServiceFacts: Sendable, Hashable {
-    /// The service's name: `key-value`, `lock`, `bank` ...
-    package var name: String
-    /// The kinds of operation, each with rows of its own.
-    package var kinds: [String]
-    package var defaultMix: String
-    /// The settings that have no effect on the service, although systems of its kind take them.
-    package var ignoredSettings: [TrialSetting] = []
-    package var profile = ServiceProfile()
-    /// Whether its users hold locks until a follow-up releases them.
-    package var hasHolders = false
 }

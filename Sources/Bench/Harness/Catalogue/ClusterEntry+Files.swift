@@ -1,3 +1,4 @@
+import InputFiles
 import LoopbackRuntime
 import Measurement
 import ProtocolKit

@@ -1,6 +1,7 @@
 import LoadGeneration
 import LoopbackRuntime
 import ProtocolKit
+import RESPServers
 import Records
 import Workload
 
@@ -10,9 +11,9 @@ package struct ResolvedSystem: Sendable {
     package let variant: Variant
     /// One of our systems, or the one whose clients load servers of the Redis protocol; nil for all others.
     let own: (any ClusterSystem)?
-    let outside: (any OutsideSystem)?
+    package let outside: (any ConfiguredSystem)?
     /// The system that can search a trial's running servers; nil without one, or without such a trial.
-    fileprivate(set) var sweepable: (any SweepableSystem)?
+    package fileprivate(set) var sweepable: (any SweepableSystem)?
 
     /// - Throws: `OptionError` if the system refuses the options.
     package init(_ entry: CatalogueEntry, _ variant: Variant) throws(OptionError) {
@@ -63,7 +64,7 @@ package struct ResolvedSystem: Sendable {
     }
 
     /// Starts a trial's servers, or checks those that run already.
-    func deploy(_ request: DeploymentRequest) throws -> any Deployment {
+    func deploy(_ request: DeploymentRequest, in environment: TrialEnvironment) throws -> any Deployment {
         let addresses = request.plan.connect
         // Only the product's own driver finds the primary among several servers.
         let isPlainRedis =
@@ -71,7 +72,7 @@ package struct ResolvedSystem: Sendable {
             && !(addresses.count > 1 && Drill.namesLeader(request.plan))
         if let outside, addresses.isEmpty { return try outside.deploy(request) }
         if let outside, !isPlainRedis { return try outside.connect(request) }
-        return try request.plan.subject.startsNodes ? LocalNodes(self, request) : RedisServers(request)
+        return try request.plan.subject.startsNodes ? LocalNodes(self, request, environment) : request.respServers()
     }
 
     /// Creates one generator with its driver.
@@ -82,7 +83,7 @@ package struct ResolvedSystem: Sendable {
     }
 
     /// Unwraps a part of the system that a trial needs.
-    func required<Part>(_ part: Part?) throws(CatalogueError) -> Part {
+    package func required<Part>(_ part: Part?) throws(CatalogueError) -> Part {
         guard let part else { throw .cannotRun(entry.descriptor.name) }
         return part
     }
@@ -106,26 +107,6 @@ extension SystemCatalogue {
     }
 }
 
-/// A system's promise, and the abilities of the judge that checks it under a workload.
-struct Judging {
-    let promise: any ServicePromise
-    /// Whether the history can be judged in pieces.
-    let canSettle: (WorkloadOptions) -> Bool
-    /// Whether the keys can be judged apart.
-    let isLocalToKeys: (WorkloadOptions) -> Bool
-    let exporter: (any ExportingJudge.Type)?
-
-    fileprivate init<Judge: HistoryJudge>(_: Judge.Type, _ promise: Judge.Promise) {
-        (self.promise, exporter) = (promise, Judge.self as? any ExportingJudge.Type)
-        canSettle = { Judge.canSettle(options: $0, promise: promise) }
-        isLocalToKeys = { Judge.isLocalToKeys(options: $0, promise: promise) }
-    }
-}
-
 extension ClusterSystem {
-    fileprivate var judging: Judging { Judging(ProvidedService.Judge.self, promise) }
-}
-
-extension OutsideSystem {
     fileprivate var judging: Judging { Judging(ProvidedService.Judge.self, promise) }
 }

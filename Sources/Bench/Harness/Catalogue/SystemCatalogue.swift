@@ -1,5 +1,7 @@
+import InputFiles
 import ProtocolKit
 import Records
+import SystemFiles
 import UserText
 
 /// Every system that can be measured, by name.
@@ -11,6 +13,9 @@ public struct SystemCatalogue: Sendable {
 
     /// The systems that files describe; nil in a program without their drivers.
     package var files: SystemFileShelf?
+
+    /// The MPI job on whose ranks these systems run; nil unless this process is rank 0 of one.
+    package var job: (any Job)?
 
     /// An empty catalogue.
     public init() {}

@@ -1,5 +1,6 @@
 import ProtocolKit
 import Records
+import SystemFiles
 
 extension CatalogueListing {
     /// Everything about the systems, for `coordbench list NAME`.

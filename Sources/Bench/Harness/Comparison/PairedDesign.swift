@@ -73,7 +73,7 @@ package struct PairedDesign: Sendable, Codable {
         guard !first.isEmpty else { throw .nothing }
         if case .blocks(let blocks) = length, !(1...Self.mostBlocks).contains(blocks) { throw .blocks(blocks) }
         var trials = first + second
-        RankPlan.equalise(&trials, isLocal: a.server != nil || b.server != nil)
+        PlannedTrial.equaliseRanks(&trials, isLocal: a.server != nil || b.server != nil)
         for (one, other) in zip(trials, trials.dropFirst(first.count)) {
             if let setting = one.difference(from: other) { throw .otherLoad(one.line, other.line, setting.flag) }
             guard one.connect.isEmpty || a.server != nil else { throw .elsewhere }

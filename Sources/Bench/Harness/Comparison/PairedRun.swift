@@ -1,4 +1,5 @@
 import Glibc
+import InputFiles
 import LoadGeneration
 import Measurement
 import ProtocolKit
@@ -49,7 +50,7 @@ package struct PairedRun {
         var run = RunRecord(
             programVersion: ProgramVersion.current, commandLine: commandLine, plannedTrials: design.estimatedTrials,
             started: .now())
-        run.ranks = RankJob.current?.exchange.size
+        run.ranks = catalogue.job?.size
         var results = try ResultsFolder.reserve(place, run: run)
         let scheduler = try BlockScheduler(
             for: design.cells.flatMap { [$0.a, $0.b] }, in: folder, catalogue: catalogue,

@@ -8,8 +8,8 @@ import Synchronization
 import Workload
 
 /// The generators of a trial in one process, each on a loop of its own, and the history that they share.
-final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind a lock, and the rest is constant
-    let sessions: [LoadSession]
+package final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind a lock, and the rest is constant
+    package let sessions: [LoadSession]
     private let plan: PlannedTrial
     private let servers: any Deployment
     private let watch: Mutex<ProcessWatch>
@@ -17,12 +17,12 @@ final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind a lock, 
     private let removal: RemovalProgress
 
     /// The history that this process judges; nil without generators.
-    var history: TrialHistory? { sessions.first?.history }
+    package var history: TrialHistory? { sessions.first?.history }
 
     /// Connects the clients.
     ///
     /// - Parameter onPhase: called on a generator's loop with its number.
-    init(
+    package init(
         _ system: ResolvedSystem, _ plan: PlannedTrial, generators: Range<Int>, on servers: any Deployment,
         preferred: NodeID, trace: ArrivalTrace?, earlier: LoadFigures.Continuation,
         removal: RemovalProgress = RemovalProgress { _ in },
@@ -50,7 +50,7 @@ final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind a lock, 
     }
 
     /// Carries out an order whose times are this host's.
-    func perform(_ order: LoadOrder) throws -> LoadReply {
+    package func perform(_ order: LoadOrder) throws -> LoadReply {
         switch order {
         case .begin: for session in sessions { session.begin() }
         case .take(let turn, let start, let bound):
@@ -87,7 +87,7 @@ final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind a lock, 
     }
 
     /// Closes the connections. Nothing of the generators runs afterwards.
-    func close() {
+    package func close() {
         interruption.request()
         for session in sessions { session.close() }
     }

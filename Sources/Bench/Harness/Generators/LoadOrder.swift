@@ -4,7 +4,7 @@ import Records
 import Verification
 
 /// An order of a trial to a process that makes load. Times are those of the trial's own clock.
-enum LoadOrder: Sendable, Codable {
+package enum LoadOrder: Sendable, Codable {
     case begin
     /// - Parameter bound: for a generator that is the only one, and looks after its history by itself.
     case take(LoadTurn, start: UInt64?, bound: HistoryBound?)
@@ -42,18 +42,20 @@ enum LoadOrder: Sendable, Codable {
 }
 
 /// The answer to a ``LoadOrder``. An order sets one field at most.
-struct LoadReply: Sendable, Codable {
+package struct LoadReply: Sendable, Codable {
     var status: LoadStatus?
     var progress: ProgressFigures?
-    var report: LoadReport?
-    var clock: ClockReport?
+    package var report: LoadReport?
+    package var clock: ClockReport?
     var judgement: HistoryJudgement?
     /// Shell commands that print the deletions left over.
     var leftOver: [String]?
+
+    package static let empty = LoadReply()
 }
 
 /// The measurements of one process in a trial.
-struct LoadReport: Sendable, Codable {
+package struct LoadReport: Sendable, Codable {
     /// Nil for a process that only hosts nodes.
     var figures: LoadFigures?
     var availability: AvailabilityFigures?
@@ -64,7 +66,7 @@ struct LoadReport: Sendable, Codable {
     /// The most by which a generator began a turn late.
     var latenessNanoseconds: UInt64?
     /// The findings of an outside system's drivers.
-    var verdicts: [JudgedProperty] = []
-    var serverSettings: [String] = []
-    var warnings: [String] = []
+    package var verdicts: [JudgedProperty] = []
+    package var serverSettings: [String] = []
+    package var warnings: [String] = []
 }

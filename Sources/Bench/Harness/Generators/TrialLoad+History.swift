@@ -25,7 +25,7 @@ struct HistoryKeeping {
     }
 
     /// Takes the bound from the ranks that judge. While it is sent, a history is in journals and judges at once.
-    mutating func limit(toRoomOf job: RankJob, _ plan: PlannedTrial) {
+    mutating func limit(toRoomOf job: any Job, _ plan: PlannedTrial) {
         let free = (plan.ranks?.load ?? []).prefix(judges).compactMap { job.freeBytes(of: $0) }.min()
         let room = Double(HistoryBound.room(for: plan, in: free)) * share * Double(judges)
         bound = HistoryBound(piece: piece, most: Int(min(1e18, plan.hasSeveralClocks ? room / 2 : room)))
@@ -69,7 +69,7 @@ extension TrialLoad {
         if let records = history.discardedAt { return HistoryJudgement(lostAfter: records) }
         sendHistory()
         // A rank that only hosts nodes may have taken their state along.
-        if let reason = RankJob.current?.exchange.trouble ?? failure, plan.ranks != nil {
+        if let reason = job?.trouble ?? failure, plan.ranks != nil {
             return HistoryJudgement(unjudged: reason)
         }
         if let place = history.clocks.firstIndex(where: \.isContradicted), let rank = plan.ranks?.load[place] {

@@ -6,7 +6,7 @@ import Synchronization
 import Workload
 
 /// A process that has a part in a trial's load: this one, or a rank.
-protocol LoadPart: Sendable {
+package protocol LoadPart: Sendable {
     var isLost: Bool { get }
     /// Sends an order that has no answer.
     func tell(_ order: LoadOrder)
@@ -28,6 +28,8 @@ private struct LocalPart: LoadPart {
 /// All generators of a trial, in this process or on ranks. It starts their turns together, and waits for their phases.
 final class TrialLoad: @unchecked Sendable {  // other threads only send orders
     let plan: PlannedTrial
+    /// Nil for a load in this process.
+    let job: (any Job)?
     /// The processes that make load, in the order of their generators, and then those that only host nodes.
     private(set) var parts: [any LoadPart] = []
     let loadParts: Int
@@ -51,6 +53,7 @@ final class TrialLoad: @unchecked Sendable {  // other threads only send orders
         trace: ArrivalTrace?, earlier: LoadFigures.Continuation
     ) throws {
         self.plan = plan
+        job = plan.ranks == nil ? nil : environment.job
         loadParts = plan.ranks?.load.count ?? 1
         let judging = try system.required(system.judging)
         // Under faults, the consistency that clients saw is judged over all keys.
@@ -60,9 +63,10 @@ final class TrialLoad: @unchecked Sendable {  // other threads only send orders
             canSettle: plan.canRest && judging.canSettle(plan.workload) && environment.histories == nil,
             judges: judgingParts, plan, environment)
         let onPhase: @Sendable (Int, LoadPhase) -> Void = { [phases] in phases[$0].enter($1) }
-        if plan.ranks != nil, let job = RankJob.current {
-            let setup = try RankLoad.Setup(plan, deployment, environment, judges: judgingParts, earlier: earlier)
-            parts = try RankLoad.open(setup, trace: trace, in: job, onPhase: onPhase)
+        if let job {
+            parts = try job.openLoad(
+                plan, on: deployment, environment, judges: judgingParts, trace: trace, earlier: earlier,
+                onPhase: onPhase)
             history.limit(toRoomOf: job, plan)
         } else {
             let group = try GeneratorGroup(

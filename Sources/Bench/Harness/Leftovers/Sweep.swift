@@ -1,3 +1,4 @@
+import InputFiles
 import LoadGeneration
 import LoopbackRuntime
 import Measurement
@@ -36,8 +37,8 @@ package struct Sweep {
         guard let system = try catalogue.resolve(trial).sweepable else {
             throw ScenarioError("clean can't search the servers of \(trial.variant)", at: .commandLine("--connect"))
         }
-        let environment = try TrialEnvironment(ofRunningServers: passwords, interruption: interruption)
-        sweeper = try system.sweeper(DeploymentRequest(plan: trial, folder: "", environment: environment))
+        sweeper = try system.sweeper(
+            DeploymentRequest(toReach: trial, passwords: passwords, interruption: interruption))
         start = trial.workload.keyPrefix
     }
 

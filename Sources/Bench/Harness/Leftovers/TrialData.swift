@@ -25,7 +25,7 @@ final class TrialData {
         guard plan.subject.sharesServers, let servers = deployment.abilities.shared else { return }
         let command = system.cleaningCommand(after: planned)
         shared = (HarmWatch(servers, stopLoad: stopLoad), command)
-        request.environment.interruption.setLastWords(
+        request.interruption.setLastWords(
             "the load's data is left on \(load.plan.connect[0]); this removes it: \(command)", about: prefix)
     }
 
@@ -40,7 +40,7 @@ final class TrialData {
         guard !isRemoved else { return nil }
         isRemoved = true
         watch?.stop()
-        defer { request.environment.interruption.setLastWords(nil, about: prefix) }
+        defer { request.interruption.setLastWords(nil, about: prefix) }
         guard deployment.removesData else { return (deleteKeys() ?? finishRemoval()).flatMap(sweep) }
         load.ask(.stopClients)
         guard let left = deployment.removeData() else { return nil }

@@ -1,4 +1,5 @@
 import Glibc
+import InputFiles
 import LoadGeneration
 import Measurement
 import ProtocolKit
@@ -137,7 +138,7 @@ extension BenchmarkRun {
             var run = RunRecord(
                 programVersion: ProgramVersion.current, commandLine: commandLine, plannedTrials: plan.trials.count,
                 started: .now())
-            run.ranks = RankJob.current?.exchange.size
+            run.ranks = catalogue.job?.size
             return try ResultsFolder.reserve(place, run: run)
         }
         (run.ended, run.isInterrupted, run.plannedTrials) = (nil, false, plan.trials.count)

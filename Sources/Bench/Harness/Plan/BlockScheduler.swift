@@ -46,6 +46,7 @@ package final class BlockScheduler {
     init(catalogue: SystemCatalogue, environment: TrialEnvironment) {
         self.catalogue = catalogue
         self.environment = environment
+        self.environment.job = catalogue.job
     }
 
     /// Makes a folder for the servers' data, and measures the machine. The caller must call ``close()``.
@@ -63,7 +64,7 @@ package final class BlockScheduler {
                 host: try HostFacts.current(folder: data.path),
                 floor: try MachineFloor.measure(folder: data.path, isUsed: isTimed, interruption),
                 allocations: allocations, dataFolder: data.path, executable: executable, interruption: interruption)
-            try RankJob.current?.measureFloors(for: trials, interruption)
+            try catalogue.job?.measureFloors(for: trials, interruption)
         } catch {
             data.remove()
             throw error

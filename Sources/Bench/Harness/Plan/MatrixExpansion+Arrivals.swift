@@ -1,3 +1,4 @@
+import InputFiles
 import ProtocolKit
 import Records
 import Workload

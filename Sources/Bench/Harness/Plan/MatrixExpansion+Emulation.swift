@@ -1,18 +1,7 @@
+import InputFiles
 import LoopbackRuntime
 import ProtocolKit
 import Records
-
-/// An outside system whose deployment slows links and syncs down, and says itself which of them it can't.
-package protocol SlowableSystem {
-    /// Whether its deployment can count elections.
-    var countsElections: Bool { get }
-
-    /// Whether this many servers send messages to each other.
-    func hasLinks(among members: Int) -> Bool
-
-    /// How to give the product an election timeout; nil if nothing is to be said.
-    func advice(onElection milliseconds: Int) -> (product: String, text: String)?
-}
 
 extension MatrixExpansion {
     /// The most clients of a simulated trial.
@@ -112,7 +101,7 @@ extension MatrixExpansion {
         if entry.cluster?.system.linksOnDemand == true, trial.linkBytesPerSecond != nil {
             return "the simulator has no bandwidth for links that are made on first use"
         }
-        if RankJob.current != nil { return "the simulator runs in one process; start it without MPI" }
+        if catalogue.job != nil { return "the simulator runs in one process; start it without MPI" }
         if trial.clients > Self.mostSimulatedClients {
             return "the simulator takes at most \(Self.mostSimulatedClients) clients"
         }
@@ -125,7 +114,7 @@ extension MatrixExpansion {
 
     private func objection(toEmulatingIn trial: PlannedTrial, _ system: ResolvedSystem) -> String? {
         let subject = "slow links, slow disks, a capacity, and faults of disks, links and clients"
-        if RankJob.current != nil { return "\(subject) need a run without MPI" }
+        if catalogue.job != nil { return "\(subject) need a run without MPI" }
         if trial.isolation == .shared { return "\(subject) need isolation processes" }
         return system.outside != nil && system.slowable == nil ? "its deployment can't emulate \(subject)" : nil
     }

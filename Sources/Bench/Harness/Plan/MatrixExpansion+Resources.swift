@@ -1,3 +1,4 @@
+import InputFiles
 import Measurement
 import ProtocolKit
 import Records
@@ -67,28 +68,6 @@ extension MatrixExpansion {
 }
 
 extension PlannedTrial {
-    /// The keys that a load which reads writes before it begins.
-    private static let loadedKeys = 1000
-    /// The bytes that a store needs for a key besides its value: the name and the entry of its table.
-    private static let bytesOfKey = 100.0
-
-    package var valueBytes: ClosedRange<Int> {
-        switch workload.valueSize {
-        case .fixed(let bytes): bytes...bytes
-        case .uniform(let range): range
-        }
-    }
-
-    var meanValueBytes: Double { Double(valueBytes.lowerBound + valueBytes.upperBound) / 2 }
-
-    /// The memory that one server needs for all keys that the load may write.
-    var storedBytes: Double {
-        let seconds = Double(warmUpNanoseconds + windowNanoseconds) / 1e9
-        let arrivals = search == nil ? offeredPerSecond.map { $0 * seconds + Double(Self.loadedKeys) } : nil
-        let value = TrialSetting.valueSize.matters(to: self) ? meanValueBytes : 0
-        return min(Double(workload.keyCount), arrivals ?? .infinity) * (value + Self.bytesOfKey)
-    }
-
     /// The memory that the trial takes on this machine however slow the system is.
     fileprivate var leastBytes: Double {
         let (users, copies) = (Double(clients * inFlight), subject.startsNodes ? Double(nodes) : 0)

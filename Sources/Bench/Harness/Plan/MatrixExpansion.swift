@@ -1,3 +1,4 @@
+import InputFiles
 import Placement
 import ProtocolKit
 import Records

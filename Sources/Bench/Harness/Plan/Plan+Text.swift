@@ -21,7 +21,6 @@ extension Plan {
         let turns = together.isEmpty ? "" : "measured in turns: \(together.joined(separator: ", "))\n"
         return (summary.isEmpty ? "" : Printable.lines(summary) + "\n\n") + TextTable(header: header, rows: rows).text
             + "\n\(turns)\(count), about \(Quantity.describe(nanoseconds: estimatedNanoseconds))"
-            + (RankJob.current?.text(of: trials) ?? "")
     }
 
     /// The settings without a column of their own that a flag gives, or in which trials differ.

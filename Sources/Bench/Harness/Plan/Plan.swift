@@ -1,3 +1,4 @@
+import InputFiles
 import ProtocolKit
 import Records
 
@@ -60,7 +61,7 @@ package struct Plan: Sendable, Codable {
         summary = scenarios.map(\.summary).filter { !$0.isEmpty }.joined(separator: " ")
         order(blocks)
         given = Set(scenarios.flatMap { $0.flags.map(\.value) + $0.workload.settings })
-        let placing = try RankJob.current?.ranks.place(&trials, catalogue: catalogue) ?? []
+        let placing = try catalogue.job?.place(&trials, catalogue: catalogue) ?? []
         notes = (scenarios.flatMap(\.notes) + placing + traces.notes + trials.compactMap(MatrixExpansion.memoryWarning))
             .uniqued()
     }

@@ -1,3 +1,4 @@
+import InputFiles
 import LoadGeneration
 import Measurement
 import ProtocolKit
@@ -27,6 +28,8 @@ package struct TrialEnvironment: Sendable {
     /// The servers of a trial's earlier blocks; nil if it has one block.
     var kept: KeptServers?
     package var interruption: Interruption
+    /// The job whose ranks take part; nil without MPI.
+    var job: (any Job)?
     /// Shows the user a warning that belongs to no record.
     package var note: @Sendable (String) -> Void = { _ in }
     /// Whether an earlier block of the trial has measured what needs measuring only once.
@@ -49,7 +52,7 @@ package struct TrialEnvironment: Sendable {
     }
 
     /// The surroundings of work on running servers that needs neither this machine's floor nor a folder.
-    init(ofRunningServers passwords: ServerPasswords, interruption: Interruption) throws {
+    package init(ofRunningServers passwords: ServerPasswords, interruption: Interruption) throws {
         let unmeasured = MachineFloor.Cost(medianNanoseconds: 0, p99Nanoseconds: 0, samples: 0)
         let floor = MachineFloor(
             loopbackRoundTrip: unmeasured, sync: unmeasured, syncAmongThree: unmeasured, clockRead: unmeasured,
@@ -61,12 +64,24 @@ package struct TrialEnvironment: Sendable {
         self.passwords = passwords
     }
 
+    /// The request for a trial's servers.
+    func request(for plan: PlannedTrial, in folder: String) -> DeploymentRequest {
+        var request = DeploymentRequest(plan: plan, folder: folder, interruption: interruption)
+        request.passwords = passwords
+        request.allowsEviction = allowsEviction
+        request.syncNanoseconds = UInt64(floor.sync.medianNanoseconds)
+        request.server = server
+        request.kept = plan.faults.isEmpty ? kept : nil
+        request.memberRanks = job?.memberRanks(of: plan, floor: floor)
+        return request
+    }
+
     /// The facts that are known about a block that begins now.
     func measurements(of plan: PlannedTrial) -> Measurements {
         var measured = Measurements(plan: plan, programVersion: ProgramVersion.current, started: .now())
         measured.host = host
         measured.floor = floor
-        RankJob.current?.describeHosts(in: &measured)
+        job?.describeHosts(in: &measured)
         return measured
     }
 }
@@ -74,8 +89,3 @@ package struct TrialEnvironment: Sendable {
 /// Runs one trial on the calling thread, to its end or until interrupted. Nil if it was stopped before it had measured
 /// anything.
 package typealias TrialRun = @Sendable (VariantOptions, PlannedTrial, TrialEnvironment) throws -> Observations?
-
-/// The program's version, in records and `--version`.
-package enum ProgramVersion {
-    package static let current = "0.1.0"
-}

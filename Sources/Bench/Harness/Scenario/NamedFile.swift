@@ -1,6 +1,8 @@
 import Glibc
+import InputFiles
 import Records
 import Simulation
+import SystemFiles
 
 /// A value of a scenario that may name a file. The file is looked for in the current folder, then beside the scenario.
 package struct NamedFile {

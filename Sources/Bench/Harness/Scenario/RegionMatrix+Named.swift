@@ -1,3 +1,4 @@
+import InputFiles
 import Records
 import Simulation
 
@@ -13,7 +14,7 @@ extension RegionMatrix {
                 "no region matrix '\(name)'; there are \(RegionMatrix.named.map(\.name).joined(separator: ", ")), or a "
                     + "file with lines such as 'paris tokyo: 225ms'", at: .commandLine("--region-matrix"))
         }
-        let text = try ScenarioFile.text(of: name, limit: .regionMatrix)
+        let text = try InputFile.text(of: name, limit: .regionMatrix)
         do {
             try self.init(parsing: text, name: name)
         } catch {

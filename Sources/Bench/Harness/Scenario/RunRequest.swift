@@ -1,5 +1,7 @@
-import Records
+import InputFiles
 import ProtocolKit
+import Records
+import SystemFiles
 import UserText
 
 /// The arguments of `coordbench run`: systems or scenario files, and flags.
@@ -104,29 +106,6 @@ extension ScenarioFile {
     /// - Throws: ``ScenarioError`` if it can't be read or is wrong.
     package static func read(_ path: String) throws(ScenarioError) -> Scenario {
         if let shipped = Distribution.current.scenarios[path] { return try parse(shipped, path: path) }
-        return try parse(try text(of: path), path: path)
-    }
-
-    /// Reads a file of settings as text.
-    package static func text(of path: String, limit: InputLimit = .settings) throws(ScenarioError) -> String {
-        try reading(path) { () throws(RecordError) in try TextFile.text(of: path, limit: limit) }
-    }
-
-    static func bytes(of path: String) throws(ScenarioError) -> [UInt8] {
-        try reading(path) { () throws(RecordError) in try TextFile.bytes(of: path, limit: .settings) }
-    }
-
-    private static func reading<Value>(_ path: String, _ read: () throws(RecordError) -> Value) throws(ScenarioError)
-        -> Value
-    {
-        do throws(RecordError) {
-            return try read()
-        } catch {
-            let place = ScenarioPlace.file(path: path, line: 1, column: 1)
-            guard case .unreadable(_, let reason) = error else { throw ScenarioError("\(error)", at: place) }
-            if AtomicFile.exists(path) { throw ScenarioError("can't be read: \(reason)", at: place) }
-            throw ScenarioError(
-                "can't be opened: \(reason)\(Distribution.current.question(for: path) ?? "")", at: place)
-        }
+        return try parse(try InputFile.text(of: path), path: path)
     }
 }

@@ -1,3 +1,4 @@
+import InputFiles
 import Records
 
 /// A named list of matrices to measure, from a file or from flags.

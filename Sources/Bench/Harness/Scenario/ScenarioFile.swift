@@ -1,3 +1,4 @@
+import InputFiles
 import Records
 import UserText
 import Yams
@@ -15,45 +16,31 @@ import Yams
 ///         clients: [1, 16]
 ///
 /// Every entry of `trials` is a matrix: a list makes a trial of each of its values. `defaults` hold for every entry.
-package struct ScenarioFile {
+package enum ScenarioFile {
     /// The maximum number of bytes that a file may have.
     package static let largestBytes = InputLimit.settings.bytes
     package static let mostEntries = 1000
 
     static let topKeys = ["name", "description", "defaults", "trials", "lesson"]
 
-    package let path: String
-
-    /// A reader whose errors name `path`.
-    package init(path: String) { self.path = path }
-
     /// Reads a file's text; `path` is used in error messages.
     ///
     /// - Throws: ``ScenarioError`` with line and column.
     package static func parse(_ text: String, path: String) throws(ScenarioError) -> Scenario {
-        let file = ScenarioFile(path: path)
+        let file = YAMLFile(path: path)
         guard text.utf8.count <= largestBytes else {
             throw ScenarioError("the file has more than \(largestBytes) bytes", at: file.start)
         }
         return try file.scenario(try file.compose(text))
     }
+}
 
-    package var start: ScenarioPlace { .file(path: path, line: 1, column: 1) }
-
-    package func place(_ node: Node) -> ScenarioPlace {
-        .file(path: path, line: node.mark?.line ?? 1, column: node.mark?.column ?? 1)
-    }
-
-    package func compose(_ text: String, needs key: String = "trials") throws(ScenarioError) -> Node {
-        guard let root = try YAMLText(text, path: path).root() else {
-            throw ScenarioError("the file is empty; it needs \(key):", at: start)
-        }
-        return root
-    }
-
-    private func scenario(_ root: Node) throws(ScenarioError) -> Scenario {
+extension YAMLFile {
+    fileprivate func scenario(_ root: Node) throws(ScenarioError) -> Scenario {
         let top = try mapping(root, what: "a scenario")
-        for (key, _) in top where !Self.topKeys.contains(key.value) { throw unknown(key, valid: Self.topKeys) }
+        for (key, _) in top where !ScenarioFile.topKeys.contains(key.value) {
+            throw unknown(key, valid: ScenarioFile.topKeys)
+        }
         var defaults = TrialMatrix(at: start)
         if let node = top.first(where: { $0.key.value == "defaults" })?.node {
             try fill(&defaults, from: node, what: "defaults")
@@ -64,8 +51,8 @@ package struct ScenarioFile {
         guard let entries = trials.sequence, !entries.isEmpty else {
             throw ScenarioError("trials must be a list of settings, each beginning with '- '", at: place(trials))
         }
-        guard entries.count <= Self.mostEntries else {
-            throw ScenarioError("trials has more than \(Self.mostEntries) entries", at: place(trials))
+        guard entries.count <= ScenarioFile.mostEntries else {
+            throw ScenarioError("trials has more than \(ScenarioFile.mostEntries) entries", at: place(trials))
         }
         var matrices: [TrialMatrix] = []
         for entry in entries {
@@ -89,12 +76,6 @@ package struct ScenarioFile {
                 "a lesson needs a text, and under shows a list of phrases of its summary", at: place(node))
         }
         return Lesson(text: text, shows: shows, next: try word(pairs, "next"))
-    }
-
-    /// The file's name without folders and extension.
-    package var stem: String {
-        let name = path.split(separator: "/").last.map(String.init) ?? path
-        return name.split(separator: ".").first.map(String.init) ?? name
     }
 
     package func fill(_ matrix: inout TrialMatrix, from node: Node, what: String) throws(ScenarioError) {
@@ -159,40 +140,5 @@ package struct ScenarioFile {
             throw ScenarioError(
                 "\(key.value) must be a value or a list of values; for example \(field.example)", at: place(node))
         }
-    }
-
-    package func mapping(_ node: Node, what: String) throws(ScenarioError) -> [(key: Placed<String>, node: Node)] {
-        guard let mapping = node.mapping else {
-            throw ScenarioError("\(what) must be made of 'key: value' lines", at: place(node))
-        }
-        var pairs: [(key: Placed<String>, node: Node)] = []
-        var merged = pairs
-        for (key, value) in mapping {
-            guard let text = key.scalar?.string else {
-                throw ScenarioError("a key must be a plain word", at: place(key))
-            }
-            if text == "<<" {
-                for other in value.sequence.map(Array.init) ?? [value] { merged += try self.mapping(other, what: "<<") }
-            } else {
-                pairs.append((Placed(text, at: place(key)), value))
-            }
-        }
-        // YAML's merge key adds the pairs whose keys aren't there yet.
-        var names = Set(pairs.map(\.key.value))
-        return merged.filter { names.insert($0.key.value).inserted } + pairs
-    }
-
-    package func unknown(_ key: Placed<String>, valid: [String]) -> ScenarioError {
-        ScenarioError(
-            "no key '\(key.value)' here\(NearestName.question(for: key.value, among: valid)) "
-                + "Valid keys: \(valid.joined(separator: ", "))", at: key.place)
-    }
-
-    package func word(_ top: [(key: Placed<String>, node: Node)], _ name: String) throws(ScenarioError) -> String? {
-        guard let (key, node) = top.first(where: { $0.key.value == name }) else { return nil }
-        guard let text = node.scalar?.string else {
-            throw ScenarioError("\(name) must be text", at: key.place)
-        }
-        return text
     }
 }

@@ -1,3 +1,4 @@
+import InputFiles
 import Records
 import UserText
 

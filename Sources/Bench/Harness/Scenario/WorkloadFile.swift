@@ -1,3 +1,4 @@
+import InputFiles
 import Records
 import UserText
 
@@ -26,7 +27,7 @@ package struct WorkloadFile {
 
     init(path: String) throws(ScenarioError) {
         // Such files are often in Latin-1, which only their comments show.
-        try self.init(String(decoding: try ScenarioFile.bytes(of: path), as: UTF8.self), path: path)
+        try self.init(String(decoding: try InputFile.bytes(of: path), as: UTF8.self), path: path)
     }
 
     package init(_ text: String, path: String) throws(ScenarioError) {

@@ -1,4 +1,5 @@
 import Glibc
+import InputFiles
 import LoadGeneration
 import LoopbackRuntime
 import Measurement
@@ -61,10 +62,10 @@ final class ClusterTrial {
         let roles = (plan.faults.isEmpty ? nil : system.roles(nodes: plan.nodes)) ?? .init(fixed: [], hasLeader: false)
         seen = Observations(environment.measurements(of: planned))
         seen.load = LoadObservation(isForeign: isForeign)
-        let request = DeploymentRequest(plan: plan, folder: folder, environment: environment)
+        let request = environment.request(for: plan, in: folder)
         var started: (any Deployment)?
         do {
-            deployment = try system.deploy(request)
+            deployment = try system.deploy(request, in: environment)
             started = deployment
             if environment.server != nil { plan.connect = deployment.addresses.map(\.description) }
             if let present = deployment.abilities.presentAddresses {
@@ -279,7 +280,7 @@ extension ClusterTrial {
         seen.observe(deployment)
         guard var servers = seen.servers else { return }
         servers.lacksHeartbeat = data.watch?.lacksHeartbeat == true
-        if plan.ranks != nil { servers.addRanks(reports, of: plan) }
+        if plan.ranks != nil { servers.addRanks(reports, of: plan, in: environment.job) }
         if isForeign, let note = TrialAssumptions.shortTimeouts(in: seen.draft) { servers.notes.insert(note, at: 0) }
         servers.version = (servers.version ?? seen.measured.subjectVersion).map(KnownSecrets.masked)
         servers.settings = servers.settings?.map(KnownSecrets.masked)

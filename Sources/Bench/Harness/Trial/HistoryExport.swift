@@ -1,4 +1,5 @@
 import Glibc
+import InputFiles
 import ProtocolKit
 import Records
 import UserText

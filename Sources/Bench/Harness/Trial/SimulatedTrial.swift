@@ -1,3 +1,4 @@
+import InputFiles
 import LoadGeneration
 import Measurement
 import ProtocolKit

@@ -1,4 +1,3 @@
-import Harness
 import KeyValue
 import LoadGeneration
 import LoopbackRuntime

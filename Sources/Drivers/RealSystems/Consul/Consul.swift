@@ -1,5 +1,4 @@
 import Foundation
-import Harness
 import ProtocolKit
 import Records
 import UserText

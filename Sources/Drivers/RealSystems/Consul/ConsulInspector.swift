@@ -1,6 +1,7 @@
 import ByteCoding
+import Deployments
 import Foundation
-import Harness
+import Health
 import Measurement
 import Records
 

@@ -1,6 +1,6 @@
 import ByteCoding
+import Deployments
 import Foundation
-import Harness
 import ProtocolKit
 import Records
 

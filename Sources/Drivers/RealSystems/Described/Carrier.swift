@@ -1,5 +1,5 @@
 import ByteCoding
-import Harness
+import SystemFiles
 
 /// One of the requests that a system file describes.
 struct Request {

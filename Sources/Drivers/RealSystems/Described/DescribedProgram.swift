@@ -1,4 +1,4 @@
-import Harness
+import Deployments
 import LoadGeneration
 import LoopbackRuntime
 import ProtocolKit
@@ -86,10 +86,10 @@ struct DescribedProgram: Deployable {
 
 extension SystemSetup {
     func hasLeader(among members: Int) -> Bool {
-        file.leader != nil || (members > 1 && (isMaelstrom || lender?.hasLeader(among: members) == true))
+        file.leader != nil || (members > 1 && (isMaelstrom || lender?.configured.hasLeader(among: members) == true))
     }
 
-    var countsElections: Bool { file.leader.map { $0.term != nil } ?? lender?.countsElections ?? false }
+    var countsElections: Bool { file.leader.map { $0.term != nil } ?? lender?.configured.countsElections ?? false }
 }
 
 /// The servers of a built-in driver, on nodes that a system file starts.
@@ -126,5 +126,5 @@ extension RealSystem {
     }
 
     @inline(never) @_semantics("optimize.sil.specialize.generic.never")
-    func lendDriver(_ settings: DriverSettings) throws -> AnyObject { try makeDriver(settings) }
+    func lendDriver(_ settings: DriverSettings) -> AnyObject { makeDriver(settings) }
 }

@@ -1,5 +1,4 @@
 import ByteCoding
-import Harness
 import KeyValue
 import Locking
 import LoopbackRuntime

@@ -1,4 +1,3 @@
-import Harness
 import Measurement
 import ProtocolKit
 import Records

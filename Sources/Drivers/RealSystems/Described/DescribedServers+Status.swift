@@ -1,11 +1,12 @@
 import ByteCoding
+import Deployments
 import Dispatch
 import Glibc
-import Harness
 import LoopbackRuntime
 import Measurement
 import ProtocolKit
 import Records
+import SystemFiles
 import UserText
 
 // Whether a node is up, and which node leads.

@@ -1,12 +1,13 @@
 import ByteCoding
+import Deployments
 import Foundation
-import Harness
 import KeyValue
 import LoopbackRuntime
 import Measurement
 import ProtocolKit
 import Records
 import Synchronization
+import SystemFiles
 import Verification
 
 /// The nodes of a system file during one trial.

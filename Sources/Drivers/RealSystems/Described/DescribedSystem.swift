@@ -1,5 +1,5 @@
 import ByteCoding
-import Harness
+import Deployments
 import Isolation
 import KeyValue
 import LoadGeneration
@@ -64,21 +64,11 @@ extension TransactionService: DescribedService {
 }
 
 /// A system that a file describes. Its entry in the catalogue has the facts that other systems have in their types.
-struct DescribedSystem<ProvidedService: DescribedService>: OutsideSystem, SlowableSystem, BorrowingSystem {
+struct DescribedSystem<ProvidedService: DescribedService>: ConfiguredSystem, SlowableSystem, BorrowingSystem {
     typealias SystemDriver = ClientDriver<ProvidedService.Operation, ProvidedService.Result>
-
-    static var descriptor: SystemDescriptor {
-        SystemDescriptor(
-            name: "a system file", family: .consensus, summary: "", source: "", defaultNodes: 1,
-            nodeRange: SystemFile.nodeRange)
-    }
 
     let setup: SystemSetup
     let promise: ProvidedService.Promise
-
-    init(options: VariantOptions) throws(OptionError) {
-        throw .unsuitable("it needs its file", system: Self.descriptor.name)
-    }
 
     init(_ setup: SystemSetup) throws(OptionError) {
         let lent = setup.lender.flatMap { $0.anyPromise as? ProvidedService.Promise }
@@ -88,7 +78,9 @@ struct DescribedSystem<ProvidedService: DescribedService>: OutsideSystem, Slowab
         (self.setup, self.promise) = (setup, promise)
     }
 
-    var lender: (any SweepableSystem)? { setup.lender }
+    var lender: (any SweepableSystem)? { setup.lender?.configured }
+    var judging: Judging { Judging(ProvidedService.Judge.self, promise) }
+    var startNote: String? { nil }
     var usualMembers: Int { setup.file.nodes }
     var countsElections: Bool { setup.countsElections }
 
@@ -103,7 +95,7 @@ struct DescribedSystem<ProvidedService: DescribedService>: OutsideSystem, Slowab
     }
 
     func connect(_ request: DeploymentRequest) throws -> any Deployment {
-        if let lender = setup.lender { return try lender.connect(request) }
+        if let lender = setup.lender { return try lender.configured.connect(request) }
         return try RealDeployment(connecting: try DescribedProgram(setup, request), request) {
             Demand(service: .other, connections: $0.clients * $0.inFlight, plan: $0)
         }
@@ -114,7 +106,7 @@ struct DescribedSystem<ProvidedService: DescribedService>: OutsideSystem, Slowab
         if let lender = setup.lender {
             var lent = settings
             lent.access = own?.lent?.servers ?? settings.access
-            if let driver = try lender.lendDriver(lent) as? SystemDriver { return driver }
+            if let driver = lender.lendDriver(lent) as? SystemDriver { return driver }
         }
         guard let own else { preconditionFailure("the system's own deployment has made the settings") }
         return ClientDriver(settings, probe: ProvidedService.probe(of: own)) { seats in
@@ -142,7 +134,7 @@ extension SystemSetup {
     fileprivate func objection(to plan: PlannedTrial) -> String? {
         if let shared = plan.objectionOfRealServers(pausesHolders: false) { return shared }
         if isMaelstrom, !plan.connect.isEmpty { return "coordbench starts Maelstrom nodes itself; leave --connect out" }
-        if let lender { return plan.connect.isEmpty ? nil : lender.objection(to: plan) }
+        if let lender { return plan.connect.isEmpty ? nil : lender.configured.objection(to: plan) }
         guard plan.workload.mix.kinds.contains("cas"), !verbs.contains(.create), !keepsKeys(in: plan) else {
             return nil
         }

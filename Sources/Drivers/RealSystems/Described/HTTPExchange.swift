@@ -1,7 +1,7 @@
 import ByteCoding
 import Foundation
-import Harness
 import ProtocolKit
+import SystemFiles
 import UserText
 
 /// One kind of request of a system file: how it is written, and what its answers mean.

@@ -1,6 +1,6 @@
 import ByteCoding
 import Foundation
-import Harness
+import SystemFiles
 
 /// A part of an HTTP request, ready to be filled in. All that a trial fixes is text already.
 struct HTTPTemplate: Sendable {

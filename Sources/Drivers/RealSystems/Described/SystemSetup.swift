@@ -1,7 +1,7 @@
-import Harness
 import LoopbackRuntime
 import ProtocolKit
 import Records
+import SystemFiles
 
 /// A system file with a user's choice of its options.
 struct SystemSetup: Sendable {

@@ -1,4 +1,3 @@
-import Harness
 import ProtocolKit
 import Records
 import UserText

@@ -1,4 +1,4 @@
-import Harness
+import Health
 import Records
 
 extension EtcdInspector {

@@ -1,5 +1,6 @@
 import ByteCoding
-import Harness
+import Deployments
+import Health
 import Measurement
 import Records
 

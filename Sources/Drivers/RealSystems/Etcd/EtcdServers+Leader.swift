@@ -1,5 +1,5 @@
 import ByteCoding
-import Harness
+import Deployments
 import Measurement
 
 /// An entry of a `MemberListResponse`.

@@ -1,5 +1,5 @@
 import ByteCoding
-import Harness
+import Deployments
 import LoopbackRuntime
 
 // A learner copies the log without a vote, and refuses all calls but `Status` and serializable reads. So it gets no load.

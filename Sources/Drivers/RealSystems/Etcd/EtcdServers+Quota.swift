@@ -1,5 +1,5 @@
 import ByteCoding
-import Harness
+import Deployments
 import ProtocolKit
 import Records
 

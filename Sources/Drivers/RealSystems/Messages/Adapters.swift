@@ -1,4 +1,4 @@
-import Harness
+import Deployments
 import Measurement
 import Records
 

@@ -1,9 +1,9 @@
 import ByteCoding
-import Harness
 import KeyValue
 import LoopbackRuntime
 import Measurement
 import ProtocolKit
+import SystemFiles
 
 /// Carries one client's requests as Maelstrom's messages, to nodes or to adapters.
 final class MessageCarrier: Connection, Carrier {

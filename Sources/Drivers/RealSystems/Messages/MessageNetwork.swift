@@ -1,6 +1,6 @@
 import ByteCoding
+import Deployments
 import Glibc
-import Harness
 import KeyValue
 import LoopbackRuntime
 import Measurement

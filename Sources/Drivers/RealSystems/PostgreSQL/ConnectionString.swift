@@ -1,5 +1,5 @@
 import CClientLibraries
-import Harness
+import Deployments
 import LoopbackRuntime
 import UserText
 

@@ -1,4 +1,4 @@
-import Harness
+import Deployments
 import ProtocolKit
 import Records
 import UserText

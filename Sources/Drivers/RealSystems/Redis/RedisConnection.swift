@@ -1,5 +1,5 @@
 import ByteCoding
-import Harness
+import Deployments
 import LoopbackRuntime
 import ProtocolKit
 import RESP

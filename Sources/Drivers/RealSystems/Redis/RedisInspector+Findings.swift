@@ -1,5 +1,6 @@
-import Harness
+import Health
 import LoopbackRuntime
+import RESPServers
 import Records
 
 extension RedisInspector {

@@ -1,7 +1,9 @@
-import Harness
+import Deployments
+import Health
 import LoopbackRuntime
 import Measurement
 import RESP
+import RESPServers
 import Records
 
 extension Redis {

@@ -1,7 +1,8 @@
-import Harness
+import Deployments
 import LoopbackRuntime
 import Measurement
 import ProtocolKit
+import RESPServers
 import Records
 import Synchronization
 

@@ -1,8 +1,9 @@
 import ByteCoding
-import Harness
+import Deployments
 import LoopbackRuntime
 import ProtocolKit
 import RESP
+import RESPServers
 import Records
 import Synchronization
 import UserText

@@ -1,8 +1,8 @@
 import CLinux
 import CSeccomp
+import Deployments
 import Dispatch
 import Foundation
-import Harness
 import LoopbackRuntime
 
 /// Starts the members of a managed cluster under a seccomp filter, which shows their syncs and their connections.

@@ -1,5 +1,5 @@
+import Deployments
 import Dispatch
-import Harness
 import LoadGeneration
 import LoopbackRuntime
 import Measurement

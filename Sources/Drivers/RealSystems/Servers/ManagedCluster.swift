@@ -1,6 +1,6 @@
+import Deployments
 import Dispatch
 import Glibc
-import Harness
 import LoopbackRuntime
 import Measurement
 import ProtocolKit

@@ -1,5 +1,5 @@
+import Deployments
 import Glibc
-import Harness
 import Records
 
 /// The resources that processes have used, as `/proc` shows them (proc(5)).

@@ -1,4 +1,5 @@
-import Harness
+import Deployments
+import Health
 import LoopbackRuntime
 import ProtocolKit
 import Records

@@ -1,5 +1,5 @@
+import Deployments
 import Foundation
-import Harness
 import LoopbackRuntime
 import ProtocolKit
 import Ranks

@@ -1,5 +1,5 @@
+import Deployments
 import Glibc
-import Harness
 import LoopbackRuntime
 
 /// Free ports for the members of a cluster, which no other run takes while the cluster lives.

@@ -1,5 +1,5 @@
+import Deployments
 import Glibc
-import Harness
 import ProtocolKit
 import Records
 

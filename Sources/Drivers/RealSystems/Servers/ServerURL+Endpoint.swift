@@ -1,4 +1,5 @@
-import Harness
+import Deployments
+import InputFiles
 import LoopbackRuntime
 
 extension ServerURL {

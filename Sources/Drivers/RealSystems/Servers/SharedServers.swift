@@ -1,4 +1,4 @@
-import Harness
+import Deployments
 import LoadGeneration
 import ProtocolKit
 import Records
@@ -87,7 +87,7 @@ struct Demand {
 }
 
 /// Searches and cleans a product's running servers.
-private struct ProductSweeper<Servers: SharedServers>: Sweeper {
+struct ProductSweeper<Servers: SharedServers>: Sweeper {
     let servers: Servers
     let control: Control
 
@@ -95,37 +95,4 @@ private struct ProductSweeper<Servers: SharedServers>: Sweeper {
     func search(_ survey: inout LeftoverSurvey) throws { try servers.search(&survey, control) }
     func signOfLife(of prefix: String) throws -> SignOfLife { try servers.signOfLife(of: prefix, control) }
     func remove(_ prefix: String) throws { try control.insisting { try servers.remove(prefix, control) } }
-}
-
-extension RealSystem {
-    func connections(of plan: PlannedTrial) -> Int { plan.clients }
-
-    func demand(of plan: PlannedTrial) -> Demand {
-        let kinds = plan.workload.mix.kinds
-        let service: Demand.Service =
-            if ProvidedService.self == WatchService.self {
-                .watches
-            } else if kinds.contains("acquire") {
-                .locks
-            } else {
-                ProvidedService.kinds.contains("put") ? .store : .other
-            }
-        return Demand(service: service, connections: connections(of: plan), plan: plan)
-    }
-
-    @inline(never) @_semantics("optimize.sil.specialize.generic.never")
-    func footprint(of plan: PlannedTrial) -> Footprint { product.footprint(of: demand(of: plan)) }
-
-    @inline(never) @_semantics("optimize.sil.specialize.generic.never")
-    func inspector(_ request: DeploymentRequest) throws -> any Inspector {
-        let servers = try product.servers(at: try request.servers(), request)
-        return product.inspector(of: servers, try Survey(of: servers.endpoints, request))
-    }
-
-    @inline(never) @_semantics("optimize.sil.specialize.generic.never")
-    func sweeper(_ request: DeploymentRequest) throws -> any Sweeper {
-        ProductSweeper(
-            servers: try product.servers(at: try request.servers(), request),
-            control: try Control(names: request.plan.connect, progress: request.makeRemovalProgress()) { false })
-    }
 }

@@ -1,5 +1,5 @@
+import Deployments
 import Glibc
-import Harness
 
 /// Finds out who is at the far end of the relay's connections.
 struct SocketOwners {

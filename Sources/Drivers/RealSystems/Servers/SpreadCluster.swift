@@ -1,4 +1,4 @@
-import Harness
+import Deployments
 import LoopbackRuntime
 import ProtocolKit
 import Ranks
@@ -9,12 +9,12 @@ final class SpreadCluster: MemberProcesses {
     /// There is no relay, and plans with cuts are refused.
     var leak: String? { nil }
     var missesSlowSyncs: Bool { false }
-    private let ranks: MemberRanks
+    private let ranks: any MemberRanks
     private let services: [RemoteService]
     private let news: [Guarded<[NodeIncident]>]
 
     /// Starts the members, and doesn't wait for them.
-    init(_ product: some Deployable, _ request: DeploymentRequest, on ranks: MemberRanks) throws {
+    init(_ product: some Deployable, _ request: DeploymentRequest, on ranks: any MemberRanks) throws {
         self.ranks = ranks
         news = ranks.hosts.map { _ in Guarded([]) }
         services = try news.enumerated().map { member, latest in

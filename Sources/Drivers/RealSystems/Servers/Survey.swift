@@ -1,4 +1,5 @@
-import Harness
+import Deployments
+import Health
 import Measurement
 import ProtocolKit
 import Records

@@ -1,7 +1,7 @@
 import CLinux
 import CSeccomp
+import Deployments
 import Foundation
-import Harness
 import LoopbackRuntime
 import Measurement
 import ProtocolKit

@@ -1,7 +1,9 @@
 import ByteCoding
-import Harness
+import Deployments
+import Health
 import LoopbackRuntime
 import RESP
+import RESPServers
 
 /// The readers of what real systems send, for fuzzing. Each returns whether the bytes were valid.
 package enum AnswerReaders {

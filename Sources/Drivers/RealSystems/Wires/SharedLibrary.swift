@@ -1,5 +1,5 @@
 import CClientLibraries
-import Harness
+import Deployments
 
 /// A C library that is opened when it is first needed. Call ``require()`` before using its functions.
 final class SharedLibrary<Functions>: @unchecked Sendable {  // constant after `init`

@@ -1,8 +1,8 @@
 import ByteCoding
 import CClientLibraries
+import Deployments
 import Foundation
 import Glibc
-import Harness
 import LoopbackRuntime
 
 private var ssl: OpenSSLFunctions { _read { yield Library.openSSL.functions } }

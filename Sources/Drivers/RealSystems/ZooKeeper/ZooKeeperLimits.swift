@@ -1,5 +1,4 @@
 import ByteCoding
-import Harness
 import LoadGeneration
 import ProtocolKit
 import Records

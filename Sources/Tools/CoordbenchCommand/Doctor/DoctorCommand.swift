@@ -1,5 +1,7 @@
 import ArgumentParser
 import Harness
+import Health
+import InputFiles
 import LoadGeneration
 import Measurement
 import Records

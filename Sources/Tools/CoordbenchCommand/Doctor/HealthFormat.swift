@@ -1,5 +1,6 @@
 import ArgumentParser
 import Harness
+import Health
 import LoadGeneration
 import Records
 import Reporting

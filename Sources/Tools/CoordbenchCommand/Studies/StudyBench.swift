@@ -1,5 +1,6 @@
 import Analysis
 import Harness
+import InputFiles
 import LoadGeneration
 import Measurement
 import Records

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Harness
+import InputFiles
 import ProtocolKit
 import Records
 

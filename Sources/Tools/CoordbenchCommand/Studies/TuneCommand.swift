@@ -1,6 +1,7 @@
 import Analysis
 import ArgumentParser
 import Harness
+import InputFiles
 import ProtocolKit
 import Records
 import Reporting

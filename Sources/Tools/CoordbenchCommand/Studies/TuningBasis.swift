@@ -1,4 +1,5 @@
 import Harness
+import Health
 import LoadGeneration
 import ProtocolKit
 import Records

@@ -8,6 +8,7 @@ import Workload
 @testable import Analysis
 @testable import Gates
 @testable import Harness
+@testable import InputFiles
 @testable import Records
 
 enum GateFixtures {

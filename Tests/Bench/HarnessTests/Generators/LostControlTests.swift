@@ -3,7 +3,9 @@ import LoopbackRuntime
 import ProtocolKit
 import Testing
 
+@testable import Deployments
 @testable import Harness
+@testable import RankJobs
 @testable import Ranks
 
 @Suite("A trial notices that it can't watch or strike its processes")

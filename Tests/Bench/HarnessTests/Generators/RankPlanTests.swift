@@ -2,6 +2,8 @@ import Systems
 import Testing
 
 @testable import Harness
+@testable import InputFiles
+@testable import RankJobs
 @testable import Records
 
 @Suite("Which rank does what")
@@ -33,7 +35,7 @@ struct RankPlanTests {
                 RankPlacement(nodes: [2, 3, 4], load: [0, 1]), RankPlacement(nodes: [2], load: [0, 1]), nil,
             ])
         var compared = try Self.place("systems: raft") + Self.place("systems: unreplicated")
-        RankPlan.equalise(&compared, isLocal: false)
+        PlannedTrial.equaliseRanks(&compared, isLocal: false)
         #expect(compared.map(\.ranks?.load) == [[0, 1], [0, 1]])
     }
 

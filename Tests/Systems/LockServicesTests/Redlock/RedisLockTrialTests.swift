@@ -7,8 +7,11 @@ import RESP
 import Records
 import Testing
 
+@testable import Deployments
 @testable import Harness
+@testable import InputFiles
 @testable import LoadGeneration
+@testable import RESPServers
 
 @Suite("Locks on external servers", .serialized, .timeLimit(.minutes(20)))
 struct RedisLockTrialTests {

@@ -9,6 +9,7 @@ import Workload
 
 @testable import CoordbenchCommand
 @testable import Harness
+@testable import InputFiles
 
 /// The generated pages of the reference, which `COORDBENCH_UPDATE_GOLDEN=1` rewrites.
 @Suite("The reference")

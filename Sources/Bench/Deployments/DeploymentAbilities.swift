@@ -1,0 +1,32 @@
+import ProtocolKit
+
+/// The parts of a ``Deployment`` that only coordbench's own have. Each is nil if the deployment lacks it.
+@_documentation(visibility: internal)
+public struct DeploymentAbilities {
+    /// Emulates a trial's surroundings, and counts the elections under them. It is called before the first warm-up with
+    /// each step up to the surroundings, and with nil once the load has ended.
+    package let surround: ((Surroundings?) -> Void)?
+    /// The snapshots that the members have stored since a time, as they listed them at the end of the window.
+    package let snapshots: ((_ start: UInt64) -> [(span: Range<UInt64>, bytes: Int)])?
+    /// Sends the clients to the members that hold the data now, since a deposed member may go on serving them. It is
+    /// called between the load and the final reads.
+    package let redirectClients: (() -> Void)?
+    /// Returns the text with which another rank's drivers reach the same servers. It may hold secrets.
+    package let invitation: (() -> String)?
+    /// The servers as others use them too, if `coordbench clean` can search them.
+    package let shared: (any SharedDeployment)?
+    /// Asks running servers who leads, from any thread; empty during an election, or if they don't say.
+    package var findLeaders: (@Sendable () -> [SeenLeader])?
+    /// The addresses under `--connect` that get the load, if some are left out, as those are that were down.
+    package var presentAddresses: [String]?
+    /// Whether clients stay with a member that fails, because the promise holds only then.
+    package var pinsClients = false
+
+    package init(
+        surround: ((Surroundings?) -> Void)? = nil, snapshots: ((UInt64) -> [(span: Range<UInt64>, bytes: Int)])? = nil,
+        redirectClients: (() -> Void)? = nil, invitation: (() -> String)? = nil, shared: (any SharedDeployment)? = nil
+    ) {
+        (self.surround, self.snapshots, self.redirectClients) = (surround, snapshots, redirectClients)
+        (self.invitation, self.shared) = (invitation, shared)
+    }
+}

@@ -1,0 +1,31 @@
+import Records
+
+/// An outside system with a user's choice of options, as plans and trials see it. Its driver is in its ``LoadEntry``.
+///
+/// ``OutsideSystem`` explains the requirements that it has too.
+package protocol ConfiguredSystem: Sendable {
+    var judging: Judging { get }
+    var usualMembers: Int { get }
+    var startNote: String? { get }
+
+    func hasLeader(among members: Int) -> Bool
+    func objection(to plan: PlannedTrial) -> String?
+    func checkPrograms(for plan: PlannedTrial) throws
+    func deploy(_ request: DeploymentRequest) throws -> any Deployment
+    func connect(_ request: DeploymentRequest) throws -> any Deployment
+}
+
+/// A system that a user's package adds to the catalogue.
+struct AddedSystem<System: OutsideSystem>: ConfiguredSystem {
+    let system: System
+
+    var judging: Judging { Judging(System.ProvidedService.Judge.self, system.promise) }
+    var usualMembers: Int { system.usualMembers }
+    var startNote: String? { system.startNote }
+
+    func hasLeader(among members: Int) -> Bool { system.hasLeader(among: members) }
+    func objection(to plan: PlannedTrial) -> String? { system.objection(to: plan) }
+    func checkPrograms(for plan: PlannedTrial) throws { try system.checkPrograms(for: plan) }
+    func deploy(_ request: DeploymentRequest) throws -> any Deployment { try system.deploy(request) }
+    func connect(_ request: DeploymentRequest) throws -> any Deployment { try system.connect(request) }
+}

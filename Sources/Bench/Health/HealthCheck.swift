@@ -1,0 +1,143 @@
+import Deployments
+import Dispatch
+import InputFiles
+import LoadGeneration
+import LoopbackRuntime
+import Measurement
+import ProtocolKit
+import Records
+import Synchronization
+
+/// The examination of running servers: it looks at their members again and again, beside a light load.
+package struct HealthCheck {
+    /// The times from the start until which members are looked at, at least and at most, and at which the load is stopped.
+    private static let times = (least: UInt64.seconds(5), most: UInt64.seconds(10), load: UInt64.seconds(18))
+    private static let pauseMilliseconds = 250
+    private static let load: [(field: TrialSetting, values: [String])] = [
+        (.inFlight, ["1"]), (.keyCount, ["8"]), (.valueSize, ["64"]),
+        (.warmUp, ["0s"]), (.duration, ["5s"]), (.timeout, ["2s"]),
+    ]
+
+    /// Runs a trial with these flags. The last argument gets the warnings that belong to no record.
+    package typealias Load =
+        @Sendable ([(field: TrialSetting, values: [String])], Interruption, @escaping @Sendable (String) -> Void) throws
+        -> TrialRecord?
+
+    private let trial: PlannedTrial
+    private let interruption: Interruption
+    private let inspector: any Inspector
+    /// The system that makes the load, with the user's options.
+    private let variant: Variant
+    private let runLoad: Load
+
+    /// Prepares to reach the servers of a trial, whose load doesn't matter.
+    ///
+    /// - Parameter system: the system whose driver reaches them; nil if there is none.
+    package init(_ request: DeploymentRequest, of system: (any SweepableSystem)?, load: @escaping Load) throws {
+        trial = request.plan
+        guard trial.systemFile == nil, let system, let inspectable = system as? any InspectableSystem else {
+            throw ScenarioError("the servers of \(trial.variant) can't be examined", at: .commandLine("--connect"))
+        }
+        interruption = request.interruption
+        inspector = try inspectable.inspector(request)
+        variant = Variant(system: system.name, options: trial.system?.options ?? VariantOptions())
+        runLoad = load
+    }
+
+    /// See ``Inspector/delays()``.
+    package func delays() throws -> ClusterDelays { try inspector.delays() }
+
+    /// - Parameter writes: whether there is a load.
+    package func run(writes: Bool) -> HealthReport {
+        let start = MonotonicClock.now()
+        var history = MemberHistory(inspector.look(), at: start)
+        func look() {
+            Pause.milliseconds(Self.pauseMilliseconds)
+            let time = MonotonicClock.now()
+            history.add(inspector.look(), at: time)
+        }
+        func hasTime(until limit: UInt64) -> Bool {
+            !interruption.isRequested && MonotonicClock.now() < start + limit
+        }
+        // An election may be under way.
+        while !history.last.isServing, history.last.isReached, hasTime(until: Self.times.least) { look() }
+        let first = findings(in: history)
+        let load = writes ? startLoad(on: history.last, after: first, until: start + Self.times.load) : nil
+        while load?.isRunning == true || hasTime(until: history.isSettled ? Self.times.least : Self.times.most) {
+            guard load?.isRunning == true || history.looks.count < 2 || history.looks.contains(where: \.look.isReached)
+            else { break }
+            look()
+        }
+        return HealthReport(
+            product: history.last.version ?? inspector.rules.product, addresses: trial.connect, history: history,
+            findings: findings(in: history) + (load?.findings ?? []))
+    }
+
+    private func findings(in history: MemberHistory) -> [HealthFinding] {
+        let look = history.last
+        return HealthFinding.all(in: history, inspector.rules) + (look.isReached ? inspector.findings(on: look) : [])
+    }
+
+    private func startLoad(on look: ClusterLook, after findings: [HealthFinding], until end: UInt64) -> LightLoad {
+        if let obstacle = findings.first(where: { $0.level == .failure || !look.isReached }) {
+            return LightLoad(HealthFinding.withoutLoad("no load was sent, because at the start \(obstacle.found)"))
+        }
+        let unfit = look.members.filter { $0.state != .up || $0.trouble != nil }.compactMap(\.given)
+        let addresses = unfit.count < trial.connect.count ? trial.connect.filter { !unfit.contains($0) } : trial.connect
+        var variant = variant
+        for option in inspector.loadOptions.map({ $0.split(separator: "=", maxSplits: 1).map(String.init) })
+        where variant.options[option[0]] == nil {
+            variant.options.values.append((option[0], option[1]))
+        }
+        // Users that pause make at most 100 operations a second, and fewer on servers that are slow.
+        let clients = max(4, min(addresses.count, 16))
+        let own: [(field: TrialSetting, values: [String])] = [
+            (.systems, ["\(variant)"]), (.connect, addresses), (.clients, ["\(clients)"]),
+            (.think, ["\(10 * clients)ms"]),
+            (.keyPrefix, trial.workload.keyPrefix.map { [$0] } ?? []),
+        ]
+        return LightLoad(interruption, until: end, inspector.rules) { [runLoad] in try runLoad(own + Self.load, $0, $1)
+        }
+    }
+}
+
+/// A trial on a thread of its own, and its findings.
+private final class LightLoad: Sendable {
+    private let outcome = Mutex<[HealthFinding]?>(nil)
+    /// The warnings that belong to no record.
+    private let notes = Mutex<[String]>([])
+
+    init(_ findings: [HealthFinding]) { outcome.withLock { $0 = findings } }
+
+    /// - Parameter end: when the trial is stopped, if it hasn't ended.
+    init(
+        _ outer: Interruption, until end: UInt64, _ rules: HealthRules,
+        trial: @escaping @Sendable (Interruption, @escaping @Sendable (String) -> Void) throws -> TrialRecord?
+    ) {
+        let stop = Interruption(following: outer)
+        let queue = DispatchQueue(label: "coordbench.health")
+        DispatchQueue.global().asyncAfter(deadline: DispatchTime(uptimeNanoseconds: end)) { stop.request() }
+        queue.async { [self] in
+            var (findings, warnings) = (HealthFinding.withoutLoad("the load didn't begin in time"), [String]())
+            do {
+                if let record = try trial(stop, { note in self.notes.withLock { $0.append(note) } }) {
+                    (findings, warnings) = (HealthFinding.all(in: record, rules), record.warnings)
+                }
+            } catch {
+                findings = HealthFinding.withoutLoad(after: error)
+            }
+            // Each warning of data that is left has the command that removes it.
+            let left = (warnings + notes.withLock { $0 }).first { $0.contains("coordbench clean ") }
+            outcome.withLock {
+                $0 =
+                    findings
+                    + (left.map {
+                        [HealthFinding(.warning, .cleanup, $0, advice: "Run that once the servers take writes.")]
+                    } ?? [])
+            }
+        }
+    }
+
+    var isRunning: Bool { outcome.withLock { $0 == nil } }
+    var findings: [HealthFinding] { outcome.withLock { $0 ?? [] } }
+}
