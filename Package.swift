@@ -458,7 +458,8 @@ let package = Package(
         .testTarget(
             name: "RealSystemsTests",
             dependencies: [
-                "ByteCoding", "Harness", "InputFiles", "ProtocolKit", "RealSystems", "SystemFiles", "Workload",
+                "ByteCoding", "Harness", "InputFiles", "KeyValue", "LoopbackRuntime", "ProtocolKit", "RealSystems",
+                "SystemFiles", "Workload",
             ], path: "Tests/Drivers/RealSystemsTests", swiftSettings: tests),
         .testTarget(
             name: "FuzzTargetsTests",
