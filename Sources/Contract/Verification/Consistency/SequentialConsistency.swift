@@ -7,7 +7,8 @@
 /// 1. A violation of one key's session guarantees also violates this model. The test is near-linear
 ///    (``SessionGuarantees``).
 /// 2. A linearizable history is also sequentially consistent. The test is near-linear for distinct values.
-/// 3. Otherwise a search decides, within its budget (``SequentialSearch``).
+/// 3. Most stores with stale reads still order their writes in real time (``TimelyOrder``).
+/// 4. Otherwise a search decides, within its budget (``SequentialSearch``).
 enum SequentialConsistency {
     static func check(_ groups: [KeyGroup], _ budget: ConsistencyChecker.Budget) -> ConsistencyFinding {
         let deadline = ContinuousClock.now + budget.time
@@ -15,7 +16,10 @@ enum SequentialConsistency {
         var some = budget
         some.time = budget.time / 4
         if case .correct = LinearizabilityChecker.check(groups, some) { return .correct }
-        var search = SequentialSearch(SequentialHistory(groups), deadline: deadline, memoBytes: budget.memoBytes)
+        let history = SequentialHistory(groups)
+        var timely = TimelyOrder(history, deadline: min(deadline, ContinuousClock.now + budget.time / 2))
+        if timely.exists() { return .correct }
+        var search = SequentialSearch(history, deadline: deadline, memoBytes: budget.memoBytes)
         switch search.judge() {
         case .holds, .notApplicable: return .correct
         case .unknown(let reason): return .unknown(reason: reason)

@@ -19,7 +19,7 @@ struct SequentialSearch {
         var next = 0
     }
 
-    private struct Step {
+    struct Step {
         var operation: Int32
         var prefix: Int32
         var from: UInt64
@@ -27,13 +27,13 @@ struct SequentialSearch {
     }
 
     let history: SequentialHistory
-    private let deadline: ContinuousClock.Instant
+    let deadline: ContinuousClock.Instant
     private var memo: ConfigurationMemo
 
     /// Each key's value and its number among the states that are needed, or −1.
     private var values: ContiguousArray<UInt64>
     private var states: ContiguousArray<Int32>
-    private var isTaken: ContiguousArray<Bool>
+    private(set) var isTaken: ContiguousArray<Bool>
     /// Each session's remaining operations, linked in invocation order. The list heads are stored after the operations.
     private var following: ContiguousArray<Int32>
     private var preceding: ContiguousArray<Int32>
@@ -44,9 +44,9 @@ struct SequentialSearch {
     /// For each node, the number of outstanding predecessors; for each key, the number of versions that can come next.
     private var waitsFor: ContiguousArray<Int32>
     private var ready: ContiguousArray<Int32>
-    private var left: Int
+    private(set) var left: Int
     private var hash: (UInt64, UInt64) = (0, 0)
-    private var trail: ContiguousArray<Step> = []
+    private(set) var trail: ContiguousArray<Step> = []
     private var frames: ContiguousArray<Frame> = []
     private var dirty: ContiguousArray<Int32> = []
     private var isDirty: ContiguousArray<Bool>
@@ -154,7 +154,7 @@ struct SequentialSearch {
     }
 
     /// The operations that could come next in each session, to report where the search got stuck.
-    private func heads() -> ContiguousArray<Int32> {
+    func heads() -> ContiguousArray<Int32> {
         var heads: ContiguousArray<Int32> = []
         for session in history.sessions.indices { forEachNext(session) { heads.append(Int32(truncatingIfNeeded: $0)) } }
         return heads
@@ -173,7 +173,7 @@ struct SequentialSearch {
         }
     }
 
-    private mutating func takeWhatIsFree() {
+    mutating func takeWhatIsFree() {
         while let session = dirty.popLast() {
             isDirty[Int(session)] = false
             var free = -1
@@ -206,7 +206,7 @@ struct SequentialSearch {
         return number < 0 ? 0 : needs[Int(number)] - (history.needed[taker] == number ? 1 : 0)
     }
 
-    private func candidates() -> ContiguousArray<Int32> {
+    func candidates() -> ContiguousArray<Int32> {
         var found: ContiguousArray<Int32> = []
         for session in history.sessions.indices {
             forEachNext(session) { operation in
@@ -230,7 +230,7 @@ struct SequentialSearch {
     }
 
     /// Whether some operation other than `taker` still needs a key's state, which can't recur once overwritten.
-    private func isNeededForGood(_ key: Int, by taker: Int) -> Bool {
+    func isNeededForGood(_ key: Int, by taker: Int) -> Bool {
         othersInNeed(ofKey: key, than: taker) > 0 && makers[Int(states[key])] == 0
             && !history.keys[key].recurring.contains(values[key])
     }
@@ -248,7 +248,7 @@ struct SequentialSearch {
         for session in waitingOn.indices where waitingOn[session] == key || waitingOn[session] == -2 { mark(session) }
     }
 
-    private mutating func take(_ operation: Int) {
+    mutating func take(_ operation: Int) {
         let session = Int(history.sessionOf[operation])
         let key = Int(history.keyOf[operation])
         let old = values[key]
@@ -322,6 +322,12 @@ struct SequentialSearch {
             hash.0 ^= token
             hash.1 ^= ValueIdentity.mixed(token ^ 0x51a7e)
         }
+    }
+
+    /// Undoes the steps from a position on, which may lie among those that were free.
+    mutating func rewind(to count: Int) {
+        undo(to: count)
+        for session in history.sessions.indices { mark(session) }
     }
 
     /// Marks a node as reached and decrements its successors' counts. Join nodes are released recursively.
