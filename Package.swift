@@ -1,23 +1,34 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-// `Tests/run` sets the first of these, and `.ci/run` also the second. A user's newer compiler may have new warnings.
+// `Tests/run` sets this. It optimises the algorithms, which hinders a debugger.
 let isTestBuild = Context.environment["COORDBENCH_TEST_BUILD"] == "1"
+// `.ci/run` allows no warning. A user's newer compiler may have new ones.
 let isStrict = Context.environment["COORDBENCH_STRICT"] == "1"
+// `Packaging/build` keeps the compiler's checks of its own output.
+let isVerified = Context.environment["COORDBENCH_VERIFY"] == "1"
 
-// One LLVM module for each target saves copies of shared functions. The verifiers check the compiler, not the program.
-let quick = [
-    "-no-emit-module-separately-wmo", "-Xfrontend", "-enable-single-module-llvm-emission", "-Xfrontend",
-    "-disable-llvm-verify", "-Xfrontend", "-sil-verify-none",
-]
+/// Flags that shorten the build. The shares are of the processor time for one module, without the flag.
+let quick =
+    [
+        // An unoptimised module is parsed and checked once, not twice: a tenth.
+        "-no-emit-module-separately-wmo",
+        // Functions that files share are compiled once: a sixth.
+        "-Xfrontend", "-enable-single-module-llvm-emission",
+    ]
+    // LLVM doesn't verify the compiler's output: a sixth.
+    + (isVerified ? [] : ["-Xfrontend", "-disable-llvm-verify"])
 
-// Protocol, runtime and load generator are modules of their own, and a step is only fast when it is optimised across
-// them. Checks of exclusive access would cost a tenth of the throughput; debug builds and tests keep them.
-// `Benchmarks/run` passes -Onone for the sake of other packages' code, and only a flag of the frontend overrides that.
-// With type layouts, a large value is copied and destroyed through its type's metadata.
+/// Flags for code that is timed.
 let speed = [
-    "-Xfrontend", "-O", "-cross-module-optimization", "-enforce-exclusivity=unchecked", "-Xfrontend",
-    "-disable-type-layout",
+    // `Benchmarks/run` passes -Onone for other packages' code, and only a flag of the frontend overrides that.
+    "-Xfrontend", "-O",
+    // Protocol, runtime and load generator are modules of their own, and a step is only fast if optimised across them.
+    "-cross-module-optimization",
+    // These checks would cost a tenth of the throughput. Debug builds and tests keep them.
+    "-enforce-exclusivity=unchecked",
+    // With type layouts, each copy of an effect or a log record goes through its type's metadata.
+    "-Xfrontend", "-disable-type-layout",
 ]
 
 /// The settings of a test target. `Tests/run` optimises some, and keeps their assertions.
