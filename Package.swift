@@ -405,7 +405,7 @@ let package = Package(
             dependencies: [
                 "ByteCoding", "Deployments", "Harness", "InputFiles", "KeyValue", "LoadGeneration", "LockServices",
                 "Locks", "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP", "RESPServers", "Records", "Redlock",
-                "Simulation", "Workload",
+                "Simulation", "Tier", "Workload",
             ], path: "Tests/Systems/LockServicesTests", swiftSettings: tests),
         .testTarget(
             name: "CommitTests",
@@ -440,10 +440,11 @@ let package = Package(
                 "Workload",
             ], path: "Tests/Runtimes/LoopbackRuntimeTests", swiftSettings: tests),
         .testTarget(
-            name: "MigrationTests", dependencies: ["ByteCoding", "LoopbackRuntime", "Migration", "ProtocolKit"],
+            name: "MigrationTests",
+            dependencies: ["ByteCoding", "LoopbackRuntime", "Migration", "ProtocolKit", "Tier"],
             path: "Tests/Runtimes/MigrationTests", swiftSettings: tests),
         .testTarget(
-            name: "RanksTests", dependencies: ["Ranks", "Workload"], path: "Tests/Runtimes/RanksTests",
+            name: "RanksTests", dependencies: ["Ranks", "Tier", "Workload"], path: "Tests/Runtimes/RanksTests",
             swiftSettings: tests),
         .testTarget(
             name: "HarnessTests",

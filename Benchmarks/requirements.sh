@@ -1,5 +1,8 @@
 # Prerequisites of Tests/run and Benchmarks/run. Source this file instead of running it.
 
+library_packages="pkg-config libjemalloc-dev zlib1g-dev libnghttp2-dev libpq-dev libssl-dev"
+server_packages="redis-server etcd-server postgresql libzookeeper-java default-jre-headless"
+
 fail() {
     echo "error: $*" >&2
     exit 69
@@ -21,6 +24,22 @@ is_provided() {
     python3-venv) python3 -c 'import ensurepip, sys; sys.exit(sys.version_info < (3, 10))' 2>/dev/null ;;
     *) [ "$(dpkg-query -W -f '${Status}' "$1" 2>/dev/null || true)" = "install ok installed" ] ;;
     esac
+}
+
+# Says what Tests/run is about to install, of these Debian packages and into the build folder.
+announce() {
+    missing=
+    for package in "$@"; do
+        is_provided "$package" || missing="$missing $package"
+    done
+    [ -z "$missing" ] || {
+        echo "This installs Debian packages as root, and starts none of their services:$missing"
+        echo "'swift test' runs the quick tests with only these: $library_packages"
+    } >&2
+    [ -e .build/witnesses/installed ] || echo "This installs hdrhistogram, jsonschema and redis from PyPI into .build." >&2
+    if ! command -v consul >/dev/null && command -v micromamba >/dev/null; then
+        echo "This installs Consul from conda-forge into .build." >&2
+    fi
 }
 
 # Installs missing Debian packages and prints their names.
@@ -50,7 +69,8 @@ require_packages() {
 
 # Installs what building needs.
 require_libraries() {
-    require_packages pkg-config libjemalloc-dev zlib1g-dev libnghttp2-dev libpq-dev libssl-dev
+    # shellcheck disable=SC2086
+    require_packages $library_packages
 }
 
 # Installs the servers' packages. Their services aren't started, neither now nor at the next boot.
@@ -87,7 +107,8 @@ require_servers() {
 
 # Installs the real systems that Debian has.
 require_real_systems() {
-    require_servers redis-server etcd-server postgresql libzookeeper-java default-jre-headless
+    # shellcheck disable=SC2086
+    require_servers $server_packages
 }
 
 # Installs a server and runs a scenario: compare_with PACKAGE SCENARIO [--rounds N] [--seconds N] [--folder F]

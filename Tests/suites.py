@@ -150,8 +150,9 @@ def report(suites: list[Suite]) -> bool:
     if failed:
         tier = " --all" if os.environ.get("COORDBENCH_ALL_TESTS") == "1" else ""
         strict = "COORDBENCH_STRICT=1 " if os.environ.get("COORDBENCH_STRICT") == "1" else ""
+        sample = f"COORDBENCH_SAMPLE={os.environ.get('COORDBENCH_SAMPLE', '0')} "
         names = shlex.quote("|".join(suite.name for suite in failed))
-        print(f"\nTo repeat them: {strict}Tests/run{tier} --filter {names}")
+        print(f"\nTo repeat them: {strict}{sample}Tests/run{tier} --filter {names}")
     print(f"suites: {len(suites) - len(failed)} passed, {len(failed)} failed")
     return bool(suites) and not failed
 

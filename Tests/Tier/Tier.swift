@@ -1,11 +1,23 @@
 import Glibc
 
-/// Tells `Tests/run`, which has every kind of test, from `Tests/run --all`, which adds the long sweeps.
+/// Says how the tests were started. `swift test` runs the quick ones, `Tests/run` every kind, and `--all` the long sweeps.
 package enum Tier {
-    package static let isAll = getenv("COORDBENCH_ALL_TESTS").map { String(cString: $0) } == "1"
+    package static let isAll = variable("COORDBENCH_ALL_TESTS") == "1"
+    /// Whether `Tests/run` has optimised the build and installed the servers.
+    package static let isSetUp = variable("COORDBENCH_TEST_BUILD") == "1"
+    /// `Tests/run` takes it from the commit's files, and prints it.
+    private static let rotation = variable("COORDBENCH_SAMPLE").flatMap { UInt($0) } ?? 0
 
-    /// All cases with `--all`. Otherwise the first, and others at even distances.
+    /// All cases with `--all`. Otherwise some at even distances, which change from commit to commit.
     package static func sample<Case>(_ count: Int, of cases: [Case]) -> [Case] {
-        isAll || cases.count <= count ? cases : (0..<count).map { cases[$0 * cases.count / count] }
+        isAll ? cases : sample(count, of: cases, rotation: rotation)
     }
+
+    package static func sample<Case>(_ count: Int, of cases: [Case], rotation: UInt) -> [Case] {
+        guard cases.count > count else { return cases }
+        let first = Int(rotation % UInt(cases.count))
+        return (0..<count).map { (first + $0 * cases.count / count) % cases.count }.sorted().map { cases[$0] }
+    }
+
+    static func variable(_ name: String) -> String? { getenv(name).map { String(cString: $0) } }
 }

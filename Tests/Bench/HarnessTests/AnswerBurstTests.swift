@@ -1,12 +1,13 @@
 import Foundation
 import ProtocolKit
 import Testing
+import Tier
 import Workload
 
 @testable import LoadGeneration
 @testable import Records
 
-@Suite("Answers that come together")
+@Suite("Answers that come together", .takingTurns)
 struct AnswerBurstTests {
     /// All that a recorder has of a seeded load, and how many answers it has counted in bursts.
     private func record(seed: UInt64, usesBursts: Bool) throws -> (figures: [Data], deferred: Int) {

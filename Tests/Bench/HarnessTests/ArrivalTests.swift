@@ -1,11 +1,12 @@
 import Testing
+import Tier
 import Workload
 
 @testable import Harness
 @testable import LoadGeneration
 @testable import Records
 
-@Suite("A trial's arrivals")
+@Suite("A trial's arrivals", .takingTurns)
 struct ArrivalTests {
     private func starts(_ plan: PlannedTrial, trace: ArrivalTrace? = nil) throws -> [UInt64] {
         var arrivals = try #require(try OpenArrivals.of(plan, trace: trace, from: 0))

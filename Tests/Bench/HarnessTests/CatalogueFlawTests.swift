@@ -2,8 +2,9 @@ import Harness
 import ProtocolKit
 import Systems
 import Testing
+import Tier
 
-@Suite("Descriptions of systems")
+@Suite("Descriptions of systems", .takingTurns)
 struct CatalogueFlawTests {
     @Test("no system contradicts itself")
     func sound() {

@@ -2,10 +2,11 @@ import Foundation
 import ProtocolKit
 import Systems
 import Testing
+import Tier
 
 @testable import Harness
 
-@Suite("The catalogue's listing")
+@Suite("The catalogue's listing", .takingTurns)
 struct CatalogueListingTests {
     private func system(_ name: String) throws -> CatalogueListing.System {
         try #require(CatalogueListing(.all).only(name).systems.first)

@@ -2,12 +2,13 @@ import ProtocolKit
 import Simulation
 import Systems
 import Testing
+import Tier
 
 @testable import Harness
 @testable import InputFiles
 @testable import Records
 
-@Suite("Faults that name a role")
+@Suite("Faults that name a role", .takingTurns)
 struct FaultRoleTests {
     private func roles(of system: String) throws -> ClusterRoles {
         let entry = try #require(try SystemCatalogue.all.entry(named: system).cluster)

@@ -2,9 +2,10 @@ import LoadGeneration
 import ProtocolKit
 import Records
 import Testing
+import Tier
 import Workload
 
-@Suite("The schedule of faults, in virtual time")
+@Suite("The schedule of faults, in virtual time", .takingTurns)
 struct FaultScheduleTests {
     /// Three nodes that know as little about themselves as those on sockets. Times are in milliseconds.
     private final class Cluster: FaultTarget {

@@ -1,12 +1,13 @@
 import ProtocolKit
 import Systems
 import Testing
+import Tier
 
 @testable import Harness
 @testable import LoadGeneration
 @testable import Records
 
-@Suite("Faults of a trial")
+@Suite("Faults of a trial", .takingTurns)
 struct FaultTests {
     private static let three = ClusterRoles(fixed: [[], [], []], hasLeader: true)
 
@@ -97,7 +98,7 @@ struct FaultTests {
     }
 }
 
-@Suite("The ledger of availability")
+@Suite("The ledger of availability", .takingTurns)
 struct AvailabilityLedgerTests {
     private static let second: UInt64 = 1_000_000_000
 

@@ -5,11 +5,12 @@ import Measurement
 import ProtocolKit
 import Records
 import Testing
+import Tier
 import Workload
 
 @testable import LoadGeneration
 
-@Suite("The reads after a load", .timeLimit(.minutes(20)))
+@Suite("The reads after a load", .takingTurns, .timeLimit(.minutes(20)))
 struct FinalReadTests {
     /// Takes every write. A closure answers the reads, or leaves them unanswered.
     private final class Server: Driver, @unchecked Sendable {  // confined to the loop

@@ -1,12 +1,13 @@
 import Dispatch
 import LoopbackRuntime
 import Testing
+import Tier
 
 @testable import Deployments
 @testable import Harness
 @testable import RESPServers
 
-@Suite("A trial's heartbeat")
+@Suite("A trial's heartbeat", .takingTurns)
 struct HeartbeatTests {
     private final class Servers: SharedDeployment, @unchecked Sendable {
         let addresses: [SocketAddress] = []

@@ -1,8 +1,9 @@
 import Harness
 import LoadGeneration
 import Testing
+import Tier
 
-@Suite("Known secrets")
+@Suite("Known secrets", .takingTurns)
 struct KnownSecretsTests {
     @Test(
         "a secret is masked where a server repeats it, and other text stays",

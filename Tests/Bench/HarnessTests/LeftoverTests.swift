@@ -1,12 +1,13 @@
 import Synchronization
 import Testing
+import Tier
 
 @testable import Deployments
 @testable import Harness
 @testable import LoadGeneration
 @testable import RESPServers
 
-@Suite("Telling a load's names from an application's")
+@Suite("Telling a load's names from an application's", .takingTurns)
 struct LeftoverTests {
     private func leftovers(_ names: [String], start: String? = nil) -> [Leftover] {
         var survey = LeftoverSurvey(start: start)

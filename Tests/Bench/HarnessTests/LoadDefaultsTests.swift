@@ -2,10 +2,11 @@ import ProtocolKit
 import Records
 import Systems
 import Testing
+import Tier
 
 @testable import Harness
 
-@Suite("A service's own default load")
+@Suite("A service's own default load", .takingTurns)
 struct LoadDefaultsTests {
     @Test(
         "locks are few and held for a while, unless the settings say otherwise",

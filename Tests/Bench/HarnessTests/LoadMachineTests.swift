@@ -1,11 +1,12 @@
 import ProtocolKit
 import Records
 import Testing
+import Tier
 import Workload
 
 @testable import LoadGeneration
 
-@Suite("The load, in virtual time")
+@Suite("The load, in virtual time", .takingTurns)
 struct LoadMachineTests {
     /// Runs a load against a server that a closure describes. Times are in milliseconds.
     private final class Bench: LoadRuntime {

@@ -6,7 +6,7 @@ import Tier
 
 @testable import Harness
 
-@Suite("Known failure cases of locks")
+@Suite("Known failure cases of locks", .takingTurns)
 struct LockFailureTests {
     private func records(_ variant: String) throws -> [LockFailureRecord.Case: LockFailureRecord] {
         let records = try SystemCatalogue.all.lockFailures(try Variant(parsing: variant))

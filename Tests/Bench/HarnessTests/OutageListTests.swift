@@ -1,12 +1,13 @@
 import ProtocolKit
 import Testing
+import Tier
 
 @testable import Harness
 @testable import LoadGeneration
 @testable import Records
 
 /// Five seconds of arrivals, with a fault at second 1. Times are in milliseconds.
-@Suite("Outages follow from the operations")
+@Suite("Outages follow from the operations", .takingTurns)
 struct OutageListTests {
     /// An operation's ending and the time of its end, given its start.
     typealias Server = (_ start: UInt64) -> (Ending, UInt64)

@@ -4,6 +4,7 @@ import Measurement
 import ProtocolKit
 import Records
 import Testing
+import Tier
 import Verification
 
 @testable import Deployments
@@ -41,7 +42,7 @@ private struct Forgetful: OutsideSystem {
     func deploy(_ request: DeploymentRequest) throws -> any Deployment { Server() }
 }
 
-@Suite("Probes while all users wait")
+@Suite("Probes while all users wait", .takingTurns)
 struct OutageProbeTests {
     @Test("clients take turns until one is served, which then probes at every look")
     func turns() {

@@ -1,12 +1,13 @@
 import ProtocolKit
 import Testing
+import Tier
 
 @testable import Harness
 @testable import LoadGeneration
 @testable import Records
 
 /// One user, or one stream of arrivals, with an operation every millisecond and an outage from second 1 to second 2.
-@Suite("The figures of an outage")
+@Suite("The figures of an outage", .takingTurns)
 struct OutageTests {
     /// What a client does during the outage.
     enum Habit: CaseIterable {

@@ -6,6 +6,7 @@ import ProtocolKit
 import RESP
 import Records
 import Testing
+import Tier
 import Verification
 
 @testable import Deployments
@@ -92,7 +93,7 @@ private struct Muddler: OutsideSystem {
     func deploy(_ request: DeploymentRequest) throws -> any Deployment { try Stranger.Server(request) }
 }
 
-@Suite("A system with a driver and a deployment of its own")
+@Suite("A system with a driver and a deployment of its own", .takingTurns)
 struct OutsideSystemTests {
     private static var catalogue: SystemCatalogue {
         var catalogue = SystemCatalogue()

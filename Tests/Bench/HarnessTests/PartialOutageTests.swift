@@ -1,10 +1,11 @@
 import ProtocolKit
 import Records
 import Testing
+import Tier
 
 @testable import LoadGeneration
 
-@Suite("Outages of some operations")
+@Suite("Outages of some operations", .takingTurns)
 struct PartialOutageTests {
     private var seen = PartialOutages()
 

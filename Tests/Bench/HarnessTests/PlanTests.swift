@@ -1,6 +1,7 @@
 import ProtocolKit
 import Systems
 import Testing
+import Tier
 
 @testable import Deployments
 @testable import Harness
@@ -9,7 +10,7 @@ import Testing
 @testable import RESPServers
 @testable import Records
 
-@Suite("A plan")
+@Suite("A plan", .takingTurns)
 struct PlanTests {
     @Test("compared systems are adjacent, in reverse order in every second repetition")
     func order() throws {
@@ -243,7 +244,7 @@ struct PlanTests {
     }
 }
 
-@Suite("Running a plan")
+@Suite("Running a plan", .takingTurns)
 struct PlanRunTests {
     /// Records progress calls; used from one thread.
     private final class Log: PlanProgress {

@@ -1,10 +1,11 @@
 import Testing
+import Tier
 import Workload
 
 @testable import Harness
 @testable import Records
 
-@Suite("Groups of users")
+@Suite("Groups of users", .takingTurns)
 struct PopulationTests {
     @Test("each group has its own mix, keys and think time, and the totals add up")
     func planned() throws {

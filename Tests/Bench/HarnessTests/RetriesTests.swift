@@ -1,11 +1,12 @@
 import ProtocolKit
 import Records
 import Testing
+import Tier
 
 @testable import Harness
 @testable import LoadGeneration
 
-@Suite("The rules for retries")
+@Suite("The rules for retries", .takingTurns)
 struct RetriesTests {
     private func fate(
         _ retries: inout Retries, _ ending: Ending, user: Int = 0, isRead: Bool = false, at now: UInt64 = 0

@@ -3,12 +3,13 @@ import Measurement
 import ProtocolKit
 import Statistics
 import Testing
+import Tier
 
 @testable import Harness
 @testable import LoadGeneration
 @testable import Records
 
-@Suite("A search for the highest rate")
+@Suite("A search for the highest rate", .takingTurns)
 struct SaturationTests {
     private struct Silent: PlanProgress {
         func began(_ plan: Plan) {}

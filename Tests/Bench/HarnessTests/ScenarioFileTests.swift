@@ -1,9 +1,10 @@
 import Testing
+import Tier
 
 @testable import Harness
 @testable import Records
 
-@Suite("A scenario file")
+@Suite("A scenario file", .takingTurns)
 struct ScenarioFileTests {
     @Test("a file yields its name, its summary and one matrix per entry, with defaults applied")
     func reads() throws {
@@ -132,7 +133,7 @@ struct ScenarioFileTests {
     }
 }
 
-@Suite("Numbers with units")
+@Suite("Numbers with units", .takingTurns)
 struct ScenarioQuantityTests {
     @Test(
         "durations are parsed as nanoseconds",
@@ -176,7 +177,7 @@ struct ScenarioQuantityTests {
     }
 }
 
-@Suite("The nearest name")
+@Suite("The nearest name", .takingTurns)
 struct ScenarioNearestNameTests {
     @Test(
         "the closest name is suggested",

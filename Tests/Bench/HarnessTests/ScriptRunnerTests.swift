@@ -1,11 +1,12 @@
 import Measurement
 import ProtocolKit
 import Testing
+import Tier
 
 @testable import Harness
 @testable import LoadGeneration
 
-@Suite("A script that must succeed")
+@Suite("A script that must succeed", .takingTurns)
 struct ScriptRunnerTests {
     /// Runs a script against a server that answers at once, on a clock that only pauses advance.
     private func run(

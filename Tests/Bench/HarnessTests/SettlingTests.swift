@@ -1,12 +1,13 @@
 import ProtocolKit
 import Systems
 import Testing
+import Tier
 import Verification
 
 @testable import Harness
 @testable import Records
 
-@Suite("Long histories", .serialized)
+@Suite("Long histories", .takingTurns, .serialized)
 struct SettlingTests {
     private static func plan(_ text: String) throws -> Plan {
         try Plan([try ScenarioFile.parse("trials: [{\(text)}]", path: "s.yaml")], catalogue: .all)

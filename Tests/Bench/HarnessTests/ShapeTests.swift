@@ -1,10 +1,11 @@
 import Testing
+import Tier
 import Workload
 
 @testable import Harness
 @testable import LoadGeneration
 
-@Suite("Shapes of a trial's rate")
+@Suite("Shapes of a trial's rate", .takingTurns)
 struct ShapeTests {
     @Test("a shape is planned together with its rate")
     func planned() throws {

@@ -4,6 +4,7 @@ import Measurement
 import ProtocolKit
 import Statistics
 import Testing
+import Tier
 import Workload
 
 @testable import Harness
@@ -26,7 +27,7 @@ private struct StalledServer {
     }
 }
 
-@Suite("A server that stalls for a known time")
+@Suite("A server that stalls for a known time", .takingTurns)
 struct StallTests {
     private static let second: UInt64 = 1_000_000_000
     private static let stall: UInt64 = 400_000_000

@@ -2,12 +2,13 @@ import ProtocolKit
 import Records
 import Systems
 import Testing
+import Tier
 import Workload
 
 @testable import Harness
 @testable import ThreadLocks
 
-@Suite("Trials of threads")
+@Suite("Trials of threads", .takingTurns)
 struct ThreadTrialTests {
     private func plan(_ settings: String) throws -> PlannedTrial {
         try #require(try ScenarioFixtures.plan(of: "mcs", settings).trials.first)

@@ -1,10 +1,11 @@
 import Testing
+import Tier
 
 @testable import Harness
 @testable import InputFiles
 @testable import Records
 
-@Suite("Settings whose text has two readings")
+@Suite("Settings whose text has two readings", .takingTurns)
 struct TypedSettingTests {
     /// The refusals of a text as a flag, as a value of a scenario and as a list there.
     private func refusals(_ setting: TrialSetting, _ text: String) -> [String] {

@@ -3,13 +3,14 @@ import KeyValue
 import Measurement
 import ProtocolKit
 import Testing
+import Tier
 import Workload
 
 @testable import Harness
 @testable import LoadGeneration
 @testable import Records
 
-@Suite("An operation that is offered and never served")
+@Suite("An operation that is offered and never served", .takingTurns)
 struct UnservedTests {
     private static let second: UInt64 = 1_000_000_000
     private static let start: UInt64 = 10 * second
@@ -120,7 +121,7 @@ struct UnservedTests {
     }
 }
 
-@Suite("A percentile among operations that were never served")
+@Suite("A percentile among operations that were never served", .takingTurns)
 struct LowerBoundTests {
     /// 4,000 operations served within 2 ms, and 6,000 never, offered evenly over the last three seconds.
     private func record() throws -> TrialRecord {

@@ -3,13 +3,14 @@ import ProtocolKit
 import Statistics
 import Systems
 import Testing
+import Tier
 
 @testable import Harness
 @testable import LoadGeneration
 @testable import RESPServers
 @testable import Records
 
-@Suite("Throughput is useful work")
+@Suite("Throughput is useful work", .takingTurns)
 struct UsefulWorkTests {
     private func number(_ name: String, _ row: MetricRow) throws -> Double? {
         try #require(Metric.named(name)).number(in: row)
@@ -65,7 +66,7 @@ struct UsefulWorkTests {
     }
 }
 
-@Suite("What happened to a trial's data")
+@Suite("What happened to a trial's data", .takingTurns)
 struct StorageTests {
     private func record(syncs: Int, logBytes: UInt64?) throws -> TrialRecord {
         var record = try RecordExamples.record()

@@ -1,11 +1,12 @@
 import Foundation
 import Measurement
 import Testing
+import Tier
 
 @testable import Harness
 @testable import Records
 
-@Suite("A trial's validity")
+@Suite("A trial's validity", .takingTurns)
 struct ValidityTests {
     private func sound() throws -> TrialRecord {
         var record = try RecordExamples.record()

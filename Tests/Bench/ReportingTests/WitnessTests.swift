@@ -3,11 +3,12 @@ import Foundation
 import Measurement
 import Records
 import Testing
+import Tier
 
 @testable import Reporting
 
 /// Reads the standard file formats back with third-party parsers, which `Tests/run` installs.
-@Suite("Other programs' readers", .enabled(if: Witness.isInstalled, "Tests/run installs the readers"))
+@Suite("Other programs' readers", .needs(Witness.python))
 struct WitnessTests {
     @Test("HdrHistogram's own reader finds every kind with its count and percentiles")
     func histogramLog() async throws {
@@ -86,11 +87,9 @@ struct WitnessTests {
 
 /// A Python with the packages that read a file.
 private enum Witness {
-    private static let python = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
+    static let python = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
         .deletingLastPathComponent()
         .deletingLastPathComponent().appending(path: ".build/witnesses/bin/python3").path
-
-    static var isInstalled: Bool { FileManager.default.isExecutableFile(atPath: python) }
 
     /// Runs a script with the file's path and further arguments, and returns its output.
     static func read(_ text: String, _ script: String, _ arguments: String...) async throws -> Data {

@@ -2,11 +2,12 @@ import ByteCoding
 import Glibc
 import ProtocolKit
 import Testing
+import Tier
 import Workload
 
 @testable import LoopbackRuntime
 
-@Suite("Order of answers")
+@Suite("Order of answers", .takingTurns)
 struct AnswerOrderTests {
     /// Uses a connection that is never read from.
     private func connection<Value: Sendable>(

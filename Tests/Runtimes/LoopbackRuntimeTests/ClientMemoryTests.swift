@@ -29,7 +29,7 @@ extension ControlConnection {
     }
 }
 
-@Suite("A node's memory for clients", .timeLimit(.minutes(20)))
+@Suite("A node's memory for clients", .takingTurns, .timeLimit(.minutes(20)))
 struct ClientMemoryTests {
     @Test("unread answers don't copy their values or block other clients")
     func silentReader() async throws {

@@ -4,6 +4,7 @@ import Measurement
 import ProtocolKit
 import Synchronization
 import Testing
+import Tier
 
 @testable import LoopbackRuntime
 
@@ -14,7 +15,7 @@ private final class Gathered: @unchecked Sendable {  // confined to the loop's q
     var passes = 0
 }
 
-@Suite("Event loop", .timeLimit(.minutes(20)))
+@Suite("Event loop", .takingTurns, .timeLimit(.minutes(20)))
 struct EventLoopTests {
     @Test("closures from many threads all run, in each thread's order")
     func perform() async throws {
@@ -137,7 +138,7 @@ struct EventLoopTests {
     }
 }
 
-@Suite("Channels and connections that fail")
+@Suite("Channels and connections that fail", .takingTurns)
 struct FailedConnectionTests {
     /// Counts the descriptors of another thread that were wrongly closed while `body` ran repeatedly.
     private func lostDescriptors(_ body: @escaping @Sendable () -> Void) async throws -> Int {
@@ -188,7 +189,7 @@ private final class Flag: Sendable {
     func set() { state.store(true, ordering: .releasing) }
 }
 
-@Suite("Addresses")
+@Suite("Addresses", .takingTurns)
 struct SocketAddressTests {
     @Test("an address survives parsing and formatting", arguments: ["127.0.0.1:7000", "0.0.0.0:0", "10.1.2.3:65535"])
     func roundTrip(text: String) throws {

@@ -4,12 +4,13 @@ import ProtocolKit
 import RESP
 import Synchronization
 import Testing
+import Tier
 
 @testable import LoopbackRuntime
 
 /// A node must stop when its disk fails: no retry can bring back the data that a failed sync has lost (Rebello and
 /// others, "Can Applications Recover from fsync Failures?", ATC 2020).
-@Suite("A disk that fails", .timeLimit(.minutes(20)))
+@Suite("A disk that fails", .takingTurns, .timeLimit(.minutes(20)))
 struct FailingDiskTests {
     /// A number padded to the length of several sectors.
     private func text(_ number: Int64) -> String {

@@ -2,10 +2,11 @@ import Consensus
 import ProtocolKit
 import RESP
 import Testing
+import Tier
 
 @testable import LoopbackRuntime
 
-@Suite("Faults on sockets", .timeLimit(.minutes(20)), .serialized)
+@Suite("Faults on sockets", .takingTurns, .timeLimit(.minutes(20)), .serialized)
 struct FaultTests {
     private static func leader(_ cluster: SharedCluster, among nodes: [Int]) -> Int? {
         nodes.first { (try? cluster.info(of: $0))?["is_leader"] == "1" }

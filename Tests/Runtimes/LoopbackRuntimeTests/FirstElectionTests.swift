@@ -1,10 +1,11 @@
 import Consensus
 import ProtocolKit
 import Testing
+import Tier
 
 @testable import LoopbackRuntime
 
-@Suite("Leaving the first election to the first node")
+@Suite("Leaving the first election to the first node", .takingTurns)
 struct FirstElectionTests {
     @Test("a node that votes from its start keeps its timers, with which it repeats lost votes")
     func votingNode() throws {

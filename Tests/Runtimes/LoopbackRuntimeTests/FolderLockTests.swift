@@ -1,10 +1,11 @@
 import Glibc
 import ProtocolKit
 import Testing
+import Tier
 
 @testable import LoopbackRuntime
 
-@Suite("The lock of a log's folder")
+@Suite("The lock of a log's folder", .takingTurns)
 struct FolderLockTests {
     @Test("a folder in use is refused with its holder's name until it is released")
     func second() throws {

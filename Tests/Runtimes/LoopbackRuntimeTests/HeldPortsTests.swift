@@ -1,10 +1,11 @@
 import Foundation
 import ProtocolKit
 import Testing
+import Tier
 
 @testable import LoopbackRuntime
 
-@Suite("The ports of a node that is down")
+@Suite("The ports of a node that is down", .takingTurns)
 struct HeldPortsTests {
     @Test("a held port is unavailable to others but available to its node")
     func held() throws {

@@ -2,11 +2,12 @@ import ByteCoding
 import Glibc
 import ProtocolKit
 import Testing
+import Tier
 import Workload
 
 @testable import LoopbackRuntime
 
-@Suite("Damaged logs")
+@Suite("Damaged logs", .takingTurns)
 struct LogDamageTests {
     /// A closed log of one segment with three entries of these sizes; the offsets of the entries and of the end.
     private func written(_ sizes: [Int]) throws -> (bench: LogBench, contents: [UInt8], offsets: [Int]) {
@@ -287,7 +288,7 @@ struct LogDamageTests {
     }
 }
 
-@Suite("Snapshot files")
+@Suite("Snapshot files", .takingTurns)
 struct SnapshotFileTests {
     private let folder = TemporaryFolder()
     private let mark = SnapshotMark(index: LogIndex(42), tag: 3)

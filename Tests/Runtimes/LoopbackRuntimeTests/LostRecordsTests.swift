@@ -2,11 +2,12 @@ import ByteCoding
 import Glibc
 import ProtocolKit
 import Testing
+import Tier
 
 @testable import LoopbackRuntime
 
 /// Damage that leaves each file valid in itself: missing records, segments or snapshots.
-@Suite("A log that has lost data")
+@Suite("A log that has lost data", .takingTurns)
 struct LostRecordsTests {
     enum Loss: CaseIterable {
         case cut, emptied, zeroed, deleted
@@ -196,7 +197,7 @@ struct LostRecordsTests {
     }
 }
 
-@Suite("A node's replacement on its own folder")
+@Suite("A node's replacement on its own folder", .takingTurns)
 struct LogReplacementTests {
     private func replace(_ bench: LogBench) throws(RuntimeError) -> WriteAheadLog {
         try WriteAheadLog(

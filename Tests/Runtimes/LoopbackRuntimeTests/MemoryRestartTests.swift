@@ -2,12 +2,13 @@ import Consensus
 import ProtocolKit
 import RESP
 import Testing
+import Tier
 
 @testable import LoopbackRuntime
 
 /// A node that keeps everything in memory has forgotten its promises when it starts again, and must be told so: it
 /// could vote twice in a term otherwise.
-@Suite("A node restarted in memory", .timeLimit(.minutes(20)), .serialized)
+@Suite("A node restarted in memory", .takingTurns, .timeLimit(.minutes(20)), .serialized)
 struct MemoryRestartTests {
     private static let configuration = NodeConfiguration.inMemory(nodes: 3, cluster: 31)
 

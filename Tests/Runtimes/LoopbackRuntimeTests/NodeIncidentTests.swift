@@ -1,6 +1,7 @@
 import Glibc
 import Measurement
 import Testing
+import Tier
 
 @testable import LoopbackRuntime
 
@@ -28,7 +29,7 @@ enum Scripts {
     }
 }
 
-@Suite("A cluster's parent process", .timeLimit(.minutes(20)))
+@Suite("A cluster's parent process", .takingTurns, .timeLimit(.minutes(20)))
 struct NodeIncidentTests {
     @Test("the status of wait(2) is decoded")
     func statuses() {

@@ -4,6 +4,7 @@ import ProtocolKit
 import RESP
 import Synchronization
 import Testing
+import Tier
 
 @testable import LoopbackRuntime
 
@@ -18,7 +19,7 @@ private func withNode<Value: Sendable>(
     }
 }
 
-@Suite("Unsolicited notices", .timeLimit(.minutes(20)))
+@Suite("Unsolicited notices", .takingTurns, .timeLimit(.minutes(20)))
 struct NoticeTests {
     @Test(
         "HELLO chooses the protocol as in Redis",
@@ -104,7 +105,7 @@ struct NoticeTests {
     }
 }
 
-@Suite("Named crash points", .timeLimit(.minutes(20)))
+@Suite("Named crash points", .takingTurns, .timeLimit(.minutes(20)))
 struct CrashPointTests {
     @Test("a node killed at a crash point sends the effects before it and none after it")
     func crash() async throws {

@@ -7,7 +7,7 @@ import Tier
 @testable import LoopbackRuntime
 
 /// Redis clients assume that the commands of a connection take effect in the order in which they were sent.
-@Suite("Pipelined commands on sockets", .timeLimit(.minutes(20)))
+@Suite("Pipelined commands on sockets", .takingTurns, .timeLimit(.minutes(20)))
 struct PipelineTests {
     @Test(
         "a read sees the writes that its connection sent before it, and none that it sent later",

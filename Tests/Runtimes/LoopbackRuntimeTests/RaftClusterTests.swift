@@ -4,10 +4,11 @@ import Glibc
 import ProtocolKit
 import RESP
 import Testing
+import Tier
 
 @testable import LoopbackRuntime
 
-@Suite("Three nodes on sockets", .timeLimit(.minutes(20)), .serialized)
+@Suite("Three nodes on sockets", .takingTurns, .timeLimit(.minutes(20)), .serialized)
 struct RaftClusterTests {
     /// Runs a test's blocking part on a cluster of three that has a leader.
     private func withCluster<Value: Sendable>(

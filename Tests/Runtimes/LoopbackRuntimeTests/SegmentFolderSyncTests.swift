@@ -1,10 +1,11 @@
 import Glibc
 import Testing
+import Tier
 
 @testable import LoopbackRuntime
 
 /// inotify reports no `fsync`. It does report that the folder is opened, which `SpareSegments` does only to sync it.
-@Suite("The folder syncs of spare segments")
+@Suite("The folder syncs of spare segments", .takingTurns)
 struct SegmentFolderSyncTests {
     private enum Event { case rename, openFolder, write }
 

@@ -4,6 +4,7 @@ import Glibc
 import ProtocolKit
 import RESP
 import Testing
+import Tier
 
 @testable import LoopbackRuntime
 
@@ -25,7 +26,7 @@ extension RESPValue {
     }
 }
 
-@Suite("One node on sockets", .timeLimit(.minutes(20)))
+@Suite("One node on sockets", .takingTurns, .timeLimit(.minutes(20)))
 struct SingleNodeTests {
     @Test("commands are answered as Redis would", arguments: [Durability.memory, .buffered, .synced])
     func commands(durability: Durability) async throws {

@@ -1,9 +1,10 @@
 import ProtocolKit
 import Testing
+import Tier
 
 @testable import LoopbackRuntime
 
-@Suite("An emulated disk on a real one")
+@Suite("An emulated disk on a real one", .takingTurns)
 struct SlowDiskTests {
     @Test("the slower of the two disks decides the time to write, and their times aren't added")
     func overlap() {

@@ -3,6 +3,7 @@ import Glibc
 import KeyValue
 import ProtocolKit
 import Testing
+import Tier
 
 @testable import LoopbackRuntime
 
@@ -28,7 +29,7 @@ private struct TalkativeNode: ProtocolNode {
     var status: NodeStatus { NodeStatus(role: "talkative", isLeader: true, facts: [("losses", "\(losses)")]) }
 }
 
-@Suite("A peer that doesn't read", .timeLimit(.minutes(20)))
+@Suite("A peer that doesn't read", .takingTurns, .timeLimit(.minutes(20)))
 struct SlowPeerTests {
     /// Accepts a connection as a node would, and greets.
     private static func acceptAsPeer(_ listener: Int32) throws -> Int32 {

@@ -2,10 +2,11 @@ import ByteCoding
 import Glibc
 import ProtocolKit
 import Testing
+import Tier
 
 @testable import LoopbackRuntime
 
-@Suite("Spare segments")
+@Suite("Spare segments", .takingTurns)
 struct SpareSegmentsTests {
     private let bench = LogBench()
     private let size = 600_000

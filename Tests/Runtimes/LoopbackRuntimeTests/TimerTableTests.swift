@@ -1,9 +1,10 @@
 import ProtocolKit
 import Testing
+import Tier
 
 @testable import LoopbackRuntime
 
-@Suite("Timer table")
+@Suite("Timer table", .takingTurns)
 struct TimerTableTests {
     private func popAll(_ table: inout TimerTable, at now: UInt64) -> [UInt32] {
         var popped: [UInt32] = []

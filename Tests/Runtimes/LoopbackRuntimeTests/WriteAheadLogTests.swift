@@ -2,11 +2,12 @@ import ByteCoding
 import Glibc
 import ProtocolKit
 import Testing
+import Tier
 import Workload
 
 @testable import LoopbackRuntime
 
-@Suite("Write-ahead log")
+@Suite("Write-ahead log", .takingTurns)
 struct WriteAheadLogTests {
     @Test("written records are recovered", arguments: [Durability.buffered, .synced])
     func roundTrip(durability: Durability) throws {

@@ -3,6 +3,7 @@ import Foundation
 import LoopbackRuntime
 import ProtocolKit
 import Testing
+import Tier
 
 @testable import Migration
 
@@ -70,7 +71,7 @@ private final class Sample {
     }
 }
 
-@Suite("The migration from log format 2")
+@Suite("The migration from log format 2", .takingTurns)
 struct MigrationTests {
     private static let segment = "wal-0000000000000001"
 

@@ -1,8 +1,9 @@
 import Ranks
 import Testing
+import Tier
 import Workload
 
-@Suite("Bounds of another host's clock")
+@Suite("Bounds of another host's clock", .takingTurns)
 struct ClockBoundsTests {
     /// Probes every 50 ms for ten seconds, with delays that differ in the two directions and are sometimes long.
     private static func bounds(seed: UInt64, of reference: (UInt64) -> UInt64) -> ClockBounds {

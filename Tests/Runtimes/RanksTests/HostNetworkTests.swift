@@ -1,7 +1,8 @@
 import Ranks
 import Testing
+import Tier
 
-@Suite("Launchers and networks")
+@Suite("Launchers and networks", .takingTurns)
 struct HostNetworkTests {
     private static func host(_ number: UInt32, _ interfaces: (String, UInt32, Int)...) -> HostNetwork {
         let all = [("lo", 0x7F00_0001, 8), ("docker0", 0xAC11_0001, 16)] + interfaces.map { ($0, $1 + number, $2) }

@@ -2,10 +2,11 @@ import Foundation
 import Glibc
 import Synchronization
 import Testing
+import Tier
 
 @testable import Ranks
 
-@Suite("Questions between ranks", .timeLimit(.minutes(5)))
+@Suite("Questions between ranks", .takingTurns, .timeLimit(.minutes(5)))
 struct RankExchangeTests {
     /// Doubles numbers, fails on negative ones, and never answers zero.
     private final class Doubler: RankService {

@@ -1,8 +1,9 @@
 import Testing
+import Tier
 
 @testable import ThreadLocks
 
-@Suite("One thread's use of a lock")
+@Suite("One thread's use of a lock", .takingTurns)
 struct LockHandleTests {
     @Test("a release by a non-holder is refused, and the holder keeps the lock")
     func foreignRelease() throws {

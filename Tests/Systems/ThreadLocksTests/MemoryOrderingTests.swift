@@ -1,6 +1,7 @@
 import Glibc
 import Synchronization
 import Testing
+import Tier
 
 @testable import ThreadLocks
 
@@ -28,7 +29,7 @@ private let isSanitized = dlsym(nil, "__tsan_init") != nil
 /// A processor may order more than the program asks for, so a missing ordering can't be seen by running the lock. The
 /// thread sanitizer checks the orderings in the source.
 @Suite(
-    "The orderings of locks under ThreadSanitizer",
+    "The orderings of locks under ThreadSanitizer", .takingTurns,
     .enabled(if: isSanitized, "needs the thread sanitizer; see Documentation/development.md"),
     .serialized, .timeLimit(.minutes(20)))
 struct MemoryOrderingTests {

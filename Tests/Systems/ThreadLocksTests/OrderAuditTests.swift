@@ -1,9 +1,10 @@
 import Testing
+import Tier
 import Workload
 
 @testable import ThreadLocks
 
-@Suite("Counting overtakes")
+@Suite("Counting overtakes", .takingTurns)
 struct OrderAuditTests {
     private func audit(_ doorways: [(UInt64, UInt64)]) -> OrderAudit {
         OrderAudit(doorways.map { SharedRegion.AuditEntry(entered: $0.0, left: $0.1, waited: true) })

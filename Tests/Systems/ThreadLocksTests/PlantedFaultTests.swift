@@ -1,6 +1,7 @@
 import Glibc
 import Synchronization
 import Testing
+import Tier
 
 @testable import ThreadLocks
 
@@ -183,7 +184,7 @@ final class QueueJumpingLock: ThreadLock {
     }
 }
 
-@Suite("Planted faults in locks", .serialized, .timeLimit(.minutes(20)))
+@Suite("Planted faults in locks", .takingTurns, .serialized, .timeLimit(.minutes(20)))
 struct PlantedFaultTests {
     // Every holder naps between reading and writing the shared words, so 500 acquisitions show the fault of a lock.
     static let load = ThreadLockLoad.contended.with {

@@ -1,9 +1,10 @@
 import ProtocolKit
 import Testing
+import Tier
 
 @testable import ThreadLocks
 
-@Suite("Lock-free stacks", .serialized, .timeLimit(.minutes(20)))
+@Suite("Lock-free stacks", .takingTurns, .serialized, .timeLimit(.minutes(20)))
 struct StackTests {
     /// Every eighth pop of a thread pauses just before its compare-and-set, so that the others change the stack
     /// meanwhile.

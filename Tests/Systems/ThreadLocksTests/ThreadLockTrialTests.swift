@@ -39,7 +39,7 @@ extension ThreadLockTrial {
     }
 }
 
-@Suite("Trials of in-process locks", .serialized, .timeLimit(.minutes(20)))
+@Suite("Trials of in-process locks", .takingTurns, .serialized, .timeLimit(.minutes(20)))
 struct ThreadLockTrialTests {
     static let names = ThreadLockCatalogue.entries.map(\.descriptor.name)
 

@@ -1,9 +1,10 @@
 import ProtocolKit
 import Testing
+import Tier
 
 @testable import ThreadLocks
 
-@Suite("Locks by name")
+@Suite("Locks by name", .takingTurns)
 struct ThreadLockVariantTests {
     @Test("a lock uses the given options, and defaults for the rest")
     func options() throws {

@@ -1,10 +1,11 @@
 import Foundation
 import Measurement
 import Testing
+import Tier
 
 @testable import CoordbenchCommand
 
-@Suite("The allocation counter", .serialized)
+@Suite("The allocation counter", .takingTurns, .serialized)
 struct AllocationTests {
     @Test("the allocation counter counts Swift arrays and their bytes")
     func arrays() throws {
@@ -64,7 +65,7 @@ struct AllocationTests {
     }
 }
 
-@Suite("Exit codes")
+@Suite("Exit codes", .takingTurns)
 struct ExitStatusTests {
     @Test("exit codes are the documented ones")
     func table() {

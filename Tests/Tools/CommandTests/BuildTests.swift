@@ -3,8 +3,9 @@ import Harness
 import InputFiles
 import LoadGeneration
 import Testing
+import Tier
 
-@Suite("Builds", .serialized)
+@Suite("Builds", .slow, .takingTurns, .serialized)
 struct BuildTests {
     private final class Notes: @unchecked Sendable {  // one thread writes
         var all: [String] = []

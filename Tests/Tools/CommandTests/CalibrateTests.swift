@@ -2,7 +2,7 @@ import Foundation
 import Testing
 import Tier
 
-@Suite("coordbench calibrate", .serialized)
+@Suite("coordbench calibrate", .slow, .takingTurns, .serialized)
 struct CalibrateTests {
     private static let load = [
         "calibrate", "unreplicated", "--durability", "memory", "--clients", "1", "--key-count", "10", "--duration",

@@ -1,8 +1,9 @@
 import Foundation
 import Testing
+import Tier
 
 /// `coordbench check`, from file to exit code.
-@Suite("coordbench check")
+@Suite("coordbench check", .takingTurns)
 struct CheckTests {
     static let good = """
         {:process 0, :type :invoke, :f :write, :value 1}

@@ -1,7 +1,7 @@
 import Testing
 import Tier
 
-@Suite("A clock jump on real servers", .timeLimit(.minutes(20)), .serialized)
+@Suite("A clock jump on real servers", .slow, .takingTurns, .timeLimit(.minutes(20)), .serialized)
 struct ClockJumpTests {
     @Test(
         "ends leases early only where they follow the wall clock",

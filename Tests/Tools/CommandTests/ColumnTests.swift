@@ -1,10 +1,11 @@
 import Foundation
 import Testing
+import Tier
 
 @testable import Records
 
 /// Each column of `metrics.md`, with a trial that its description applies to.
-@Suite("The columns of results.csv are filled", .timeLimit(.minutes(20)))
+@Suite("The columns of results.csv are filled", .slow, .takingTurns, .timeLimit(.minutes(20)))
 struct ColumnTests {
     private static let ofEveryTrial = """
         trial repetition group system variant family runtime mix keys key_count value_bytes seed window_s operation

@@ -5,7 +5,7 @@ import Records
 import Testing
 import Tier
 
-@Suite("Comparing", .serialized)
+@Suite("Comparing", .slow, .takingTurns, .serialized)
 struct CompareTests {
     private static let quick = ["COORDBENCH_QUICK": "1"]
     /// Trials as short as they can be: in one process, in memory, a tenth of a second.

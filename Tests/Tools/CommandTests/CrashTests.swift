@@ -15,7 +15,7 @@ import Workload
 @testable import Harness
 @testable import LoadGeneration
 
-@Suite("When the power fails in all node processes at once", .serialized)
+@Suite("When the power fails in all node processes at once", .takingTurns, .serialized)
 struct CrashTests {
     @Test("again and again, nothing acknowledged is lost and nothing is applied twice")
     func survives() async throws {

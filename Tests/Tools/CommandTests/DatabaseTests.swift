@@ -1,8 +1,9 @@
 import RESP
 import Records
 import Testing
+import Tier
 
-@Suite("The sharded database, through the command line", .serialized, .timeLimit(.minutes(20)))
+@Suite("The sharded database, through the command line", .slow, .takingTurns, .serialized, .timeLimit(.minutes(20)))
 struct ShardedDatabaseTests {
     @Test("on sockets, each load keeps its promise while partitions split and move and a node restarts")
     func restless() async throws {

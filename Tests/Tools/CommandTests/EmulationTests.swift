@@ -9,7 +9,7 @@ extension TrialRecord {
     }
 }
 
-@Suite("Slow links and disks, retries and repeated faults", .timeLimit(.minutes(20)))
+@Suite("Slow links and disks, retries and repeated faults", .slow, .takingTurns, .timeLimit(.minutes(20)))
 struct EmulationTests {
     private static let short = "--warm-up 100ms --key-count 8"
 
@@ -44,7 +44,7 @@ struct EmulationTests {
     }
 
     @Test(
-        "a real server's links and syncs are slow too",
+        "a real server's links and syncs are slow too", .needs("etcd", "psql"),
         arguments: Tier.sample(1, of: [("etcd", 50e6), ("postgresql", 40e6), ("redis", 40e6)]))
     func real(system: String, least: Double) async throws {
         let line = "\(system) --rtt 20ms --sync-latency 20ms --clients 1 --mix put \(Self.short)"
@@ -215,7 +215,7 @@ struct EmulationTests {
     }
 
     @Test(
-        "what a system can't emulate is refused before the run",
+        "what a system can't emulate is refused before the run", .needs("redis-server", "etcd"),
         arguments: [
             ("etcd --runtime simulator", "only coordbench's own algorithms"), ("etcd --capacity 300", "take capacity"),
             ("etcd --fault '1s disk full 0'", "not be made to fail"),

@@ -1,8 +1,9 @@
 import Foundation
 import Testing
+import Tier
 
 /// The package in `Documentation/examples/own-system`, which uses this one from outside.
-@Suite("The example package")
+@Suite("The example package", .slow, .takingTurns)
 struct ExamplePackageTests {
     private static let folder = "Documentation/examples/own-system"
 

@@ -2,7 +2,7 @@ import Foundation
 import Testing
 import Tier
 
-@Suite("Lessons and diagrams")
+@Suite("Lessons and diagrams", .slow, .takingTurns)
 struct ExplainTests {
     private static let lessons = [
         "election", "lost-write", "split-brain", "blocking", "fencing", "write-skew", "byzantine", "rebalancing",

@@ -2,7 +2,7 @@ import Records
 import Testing
 import Tier
 
-@Suite("What a run says about its faults", .timeLimit(.minutes(20)))
+@Suite("What a run says about its faults", .slow, .takingTurns, .timeLimit(.minutes(20)))
 struct FaultSentenceTests {
     /// A simulated run, and its output on one line.
     private func run(_ line: String) async throws -> (record: TrialRecord, text: String) {

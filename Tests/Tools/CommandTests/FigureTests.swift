@@ -1,9 +1,10 @@
 import Foundation
 import Records
 import Testing
+import Tier
 
 /// Real runs whose figures must mean what their names say.
-@Suite("The figures of a run", .serialized, .timeLimit(.minutes(20)))
+@Suite("The figures of a run", .slow, .takingTurns, .serialized, .timeLimit(.minutes(20)))
 struct FigureTests {
     private func run(_ line: String, status: Int32 = 0) async throws -> (result: Command.Result, records: [TrialRecord])
     {

@@ -3,7 +3,7 @@ import Records
 import Testing
 import Tier
 
-@Suite("The file system, through the command line", .serialized, .timeLimit(.minutes(20)))
+@Suite("The file system, through the command line", .slow, .takingTurns, .serialized, .timeLimit(.minutes(20)))
 struct FileSystemCommandTests {
     private func figure(_ name: String, _ record: TrialRecord) -> Double {
         Metric.named(name)?.number(in: .whole(record)) ?? .nan

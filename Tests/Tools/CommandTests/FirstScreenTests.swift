@@ -1,7 +1,7 @@
 import Testing
 import Tier
 
-@Suite("The first screen of a page, in Chromium", .enabled(if: Tier.isAll))
+@Suite("The first screen of a page, in Chromium", .slow, .takingTurns, .enabled(if: Tier.isAll))
 struct FirstScreenTests {
     private static let look = "python3 '\(Command.package.path)/Tests/Tools/CommandTests/first_screen.py'"
 

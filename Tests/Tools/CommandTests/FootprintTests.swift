@@ -1,6 +1,7 @@
 import Testing
+import Tier
 
-@Suite("What a dry run says about running servers")
+@Suite("What a dry run says about running servers", .takingTurns)
 struct FootprintTests {
     @Test(
         "it names the data, its size and its removal, and asks no server",

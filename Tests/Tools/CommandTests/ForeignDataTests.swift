@@ -66,7 +66,9 @@ final class RedisServer: Sendable {
     }
 }
 
-@Suite("Loading a Redis that holds others' data", .serialized, .timeLimit(.minutes(20)))
+@Suite(
+    "Loading a Redis that holds others' data", .needs("redis-server"), .slow, .takingTurns, .serialized,
+    .timeLimit(.minutes(20)))
 struct ForeignDataTests {
     private func withRedis(_ body: (RedisServer, URL) async throws -> Void) async throws {
         try await TemporaryFolder.with { folder in

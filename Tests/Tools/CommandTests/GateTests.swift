@@ -8,7 +8,7 @@ import Testing
 import Tier
 import Verification
 
-@Suite("coordbench gate")
+@Suite("coordbench gate", .slow, .takingTurns)
 struct GateTests {
     static let exact = """
         name: small
@@ -235,7 +235,7 @@ struct GateTests {
     }
 }
 
-@Suite("coordbench baseline and history")
+@Suite("coordbench baseline and history", .takingTurns)
 struct BaselineCommandTests {
     @Test("an update says what changed, show prints it, and unsound trials are left out with 5")
     func baseline() async throws {

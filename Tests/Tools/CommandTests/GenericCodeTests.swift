@@ -2,8 +2,9 @@ import Foundation
 import Harness
 import Systems
 import Testing
+import Tier
 
-@Suite("The harness and the reports know no system by name")
+@Suite("The harness and the reports know no system by name", .takingTurns)
 struct GenericCodeTests {
     /// The code that exists for certain systems or services, and the reader of YCSB's files.
     private static let specific = [

@@ -2,7 +2,7 @@ import Records
 import Testing
 import Tier
 
-@Suite("Ledgers, through the command line", .serialized, .timeLimit(.minutes(20)))
+@Suite("Ledgers, through the command line", .slow, .takingTurns, .serialized, .timeLimit(.minutes(20)))
 struct LedgerTests {
     private func figure(_ name: String, _ record: TrialRecord) -> Double {
         Metric.named(name)?.number(in: .whole(record)) ?? .nan

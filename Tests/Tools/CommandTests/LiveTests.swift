@@ -2,13 +2,14 @@ import Foundation
 import ProtocolKit
 import Records
 import Testing
+import Tier
 import Workload
 
 @testable import CoordbenchCommand
 @testable import Harness
 @testable import LoadGeneration
 
-@Suite("Live progress")
+@Suite("Live progress", .takingTurns)
 struct LiveTests {
     private func moment(_ change: (inout LiveMoment) -> Void = { _ in }) throws -> LiveMoment {
         var plan = PlannedTrial(
@@ -74,7 +75,7 @@ struct LiveTests {
     }
 }
 
-@Suite("A run with live progress", .serialized, .timeLimit(.minutes(20)))
+@Suite("A run with live progress", .slow, .takingTurns, .serialized, .timeLimit(.minutes(20)))
 struct LiveRunTests {
     /// Sends a minimal HTTP request.
     private static func get(_ path: String, port: Substring, into file: URL) {

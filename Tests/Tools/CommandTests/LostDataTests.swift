@@ -5,7 +5,7 @@ import RESP
 import Testing
 import Tier
 
-@Suite("A served cluster whose folder lost data", .serialized, .timeLimit(.minutes(20)))
+@Suite("A served cluster whose folder lost data", .slow, .takingTurns, .serialized, .timeLimit(.minutes(20)))
 struct LostDataTests {
     /// Serves a cluster from a folder and lets clients write to it.
     private func write(_ arguments: [String]) async throws {

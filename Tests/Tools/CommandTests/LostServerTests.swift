@@ -6,7 +6,7 @@ import Records
 import Testing
 import Tier
 
-@Suite("A run whose servers are lost", .serialized, .timeLimit(.minutes(20)))
+@Suite("A run whose servers are lost", .slow, .takingTurns, .serialized, .timeLimit(.minutes(20)))
 struct LostServerTests {
     private static func record(in folder: URL) throws -> TrialRecord {
         let results = try ResultsFolder.load(from: folder.appendingPathComponent("results/latest").path)
@@ -121,7 +121,7 @@ struct LostServerTests {
     }
 }
 
-@Suite("A served cluster", .serialized, .timeLimit(.minutes(20)))
+@Suite("A served cluster", .slow, .takingTurns, .serialized, .timeLimit(.minutes(20)))
 struct LostClusterTests {
     /// Serves a three-node cluster, and calls `body` on a new thread once the addresses are printed.
     private static func serve(_ body: @escaping @Sendable (_ parent: pid_t, _ nodes: [pid_t]) -> Void) async throws

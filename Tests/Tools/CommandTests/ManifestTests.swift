@@ -1,7 +1,8 @@
 import Foundation
 import Testing
+import Tier
 
-@Suite("The package's manifest")
+@Suite("The package's manifest", .takingTurns)
 struct ManifestTests {
     private struct Manifest: Decodable {
         struct Target: Decodable {

@@ -3,7 +3,7 @@ import Records
 import Testing
 import Tier
 
-@Suite("A system that fails costs one row", .timeLimit(.minutes(20)))
+@Suite("A system that fails costs one row", .slow, .takingTurns, .timeLimit(.minutes(20)))
 struct MissingTrialTests {
     @Test(
         "the others are measured, the report names it, and a resumed run adds it",

@@ -1,8 +1,9 @@
 import Foundation
 import Testing
+import Tier
 
 /// `coordbench place`, from a key file to lines.
-@Suite("coordbench place")
+@Suite("coordbench place", .takingTurns)
 struct PlaceTests {
     private func place(_ keys: Data, _ arguments: [String]) async throws -> Command.Result {
         try await TemporaryFolder.with { folder in

@@ -7,7 +7,7 @@ extension TrialRecord {
     fileprivate subscript(metric: String) -> Double { Metric.named(metric)?.number(in: .whole(self)) ?? .nan }
 }
 
-@Suite("Placement at work, through the command line", .serialized, .timeLimit(.minutes(20)))
+@Suite("Placement at work, through the command line", .slow, .takingTurns, .serialized, .timeLimit(.minutes(20)))
 struct PlacementAtWorkTests {
     private func simulated(_ line: String) async throws -> [TrialRecord] {
         let run = try await RealRun("\(line) --runtime simulator")

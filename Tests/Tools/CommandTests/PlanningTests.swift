@@ -1,7 +1,8 @@
 import Foundation
 import Testing
+import Tier
 
-@Suite("Listing and planning")
+@Suite("Listing and planning", .takingTurns)
 struct PlanningTests {
     private struct Listing: Decodable {
         struct System: Decodable {

@@ -1,7 +1,8 @@
 import Foundation
 import Testing
+import Tier
 
-@Suite("Printing a report")
+@Suite("Printing a report", .takingTurns)
 struct ReportTests {
     @Test("into a closed pipe is not an error, and a locale without UTF-8 gets ASCII")
     func surroundings() async throws {

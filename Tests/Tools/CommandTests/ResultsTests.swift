@@ -1,7 +1,8 @@
 import Foundation
 import Testing
+import Tier
 
-@Suite("Results folders")
+@Suite("Results folders", .takingTurns)
 struct ResultsTests {
     @Test("a report of a folder without a run ends with 65")
     func noResults() async throws {

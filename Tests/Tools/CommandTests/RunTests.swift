@@ -1,7 +1,8 @@
 import Foundation
 import Testing
+import Tier
 
-@Suite("Running", .serialized)
+@Suite("Running", .slow, .takingTurns, .serialized)
 struct RunTests {
     private static let quick = ["COORDBENCH_QUICK": "1"]
 

@@ -1,9 +1,10 @@
 import Foundation
 import Testing
+import Tier
 
 @testable import Records
 
-@Suite("The published schema of results.json", .timeLimit(.minutes(20)))
+@Suite("The published schema of results.json", .slow, .takingTurns, .timeLimit(.minutes(20)))
 struct SchemaTests {
     private static let schema = Command.package.appendingPathComponent("Documentation/results.schema.json")
     private static let python = Command.package.appendingPathComponent(".build/witnesses/bin/python3").path
@@ -44,7 +45,8 @@ struct SchemaTests {
 
     @Test(
         "results of every family pass the schema, which also has every field that they left out",
-        .enabled(if: FileManager.default.isExecutableFile(atPath: python), "Tests/run installs the validator"))
+        .needs("redis-server"),
+        .needs(python))
     func everyFamily() async throws {
         try await TemporaryFolder.with { folder in
             let first = try await RedisServer(in: folder)

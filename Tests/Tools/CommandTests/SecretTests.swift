@@ -3,12 +3,15 @@ import Harness
 import LoopbackRuntime
 import RESP
 import Testing
+import Tier
 
-@Suite("Nodes with a secret", .serialized, .timeLimit(.minutes(10)))
+@Suite("Nodes with a secret", .slow, .takingTurns, .serialized, .timeLimit(.minutes(10)))
 struct SecretTests {
     private static let secret = "open-sesame-0123456789"
 
-    @Test("clients are served only with the secret, which no argument shows", arguments: ["processes", "shared"])
+    @Test(
+        "clients are served only with the secret, which no argument shows", .needs("redis-server"),
+        arguments: ["processes", "shared"])
     func clients(isolation: String) async throws {
         try await TemporaryFolder.with { folder in
             let file = folder.appendingPathComponent("secret")

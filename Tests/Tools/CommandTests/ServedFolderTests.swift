@@ -3,8 +3,9 @@ import Glibc
 import LoopbackRuntime
 import RESP
 import Testing
+import Tier
 
-@Suite("The folder of a served cluster", .serialized, .timeLimit(.minutes(20)))
+@Suite("The folder of a served cluster", .takingTurns, .serialized, .timeLimit(.minutes(20)))
 struct ServedFolderTests {
     /// Asks a served node, on a thread of its own.
     static func ask(_ address: String, _ words: [String]) async throws -> RESPValue {

@@ -1,6 +1,7 @@
 import Foundation
 import Glibc
 import Testing
+import Tier
 
 /// A cluster that `coordbench serve` runs for the duration of a closure.
 enum ServedCluster {
@@ -44,7 +45,7 @@ enum ServedCluster {
     }
 }
 
-@Suite("Loading a server that others have used", .serialized)
+@Suite("Loading a server that others have used", .takingTurns, .serialized)
 struct ServedTests {
     @Test("a run through a follower redirects to the leader, and says so")
     func follower() async throws {

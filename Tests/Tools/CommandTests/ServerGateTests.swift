@@ -3,7 +3,7 @@ import Glibc
 import Testing
 import Tier
 
-@Suite("A gate whose commands start the servers", .serialized, .timeLimit(.minutes(20)))
+@Suite("A gate whose commands start the servers", .slow, .takingTurns, .serialized, .timeLimit(.minutes(20)))
 struct ServerGateTests {
     /// Notes its process, so that tests can see that it has ended.
     private static let noted = "echo $$ >> started; "
@@ -86,7 +86,7 @@ struct ServerGateTests {
     }
 
     @Test(
-        "a server that fails is named with its command and output, and no process is left",
+        "a server that fails is named with its command and output, and no process is left", .needs("redis-server"),
         arguments: Tier.sample(
             3,
             of: [

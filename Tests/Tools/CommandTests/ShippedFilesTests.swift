@@ -3,8 +3,9 @@ import Harness
 import InputFiles
 import Systems
 import Testing
+import Tier
 
-@Suite("The scenarios and gates inside the program")
+@Suite("The scenarios and gates inside the program", .slow, .takingTurns)
 struct ShippedFilesTests {
     @Test(
         "each is listed and printed as it is in the checkout, under a name that nothing else has",

@@ -1,7 +1,8 @@
 import Foundation
 import Testing
+import Tier
 
-@Suite("simulate")
+@Suite("simulate", .takingTurns)
 struct SimulateTests {
     @Test("simulate reports coverage and speed, and exits with 0 if all runs pass")
     func passes() async throws {

@@ -10,7 +10,7 @@ import Tier
 
 /// Simulates every system and every planted fault of the catalogue as `coordbench simulate` does without flags. A new
 /// system is tested without a change here.
-@Suite("The catalogue, simulated with default flags", .serialized, .timeLimit(.minutes(60)))
+@Suite("The catalogue, simulated with default flags", .slow, .takingTurns, .serialized, .timeLimit(.minutes(60)))
 struct SimulatedCatalogueTests {
     private static let descriptors = SystemCatalogue.all.entries.compactMap(\.cluster).map(\.descriptor)
     /// The number of seeds for each system without a planted fault.

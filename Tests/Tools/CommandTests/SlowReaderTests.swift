@@ -3,6 +3,7 @@ import Foundation
 import Glibc
 import RESP
 import Testing
+import Tier
 
 @testable import LoopbackRuntime
 
@@ -31,7 +32,9 @@ private final class SilentReader: Sendable {
     }
 }
 
-@Suite("A server process whose client doesn't read its answers", .serialized, .timeLimit(.minutes(20)))
+@Suite(
+    "A server process whose client doesn't read its answers", .slow, .takingTurns, .serialized, .timeLimit(.minutes(20))
+)
 struct SlowReaderTests {
     @Test(
         "bounds its memory and serves others",

@@ -11,7 +11,7 @@ import Tier
 
 /// Simulates every system of the catalogue far from the machines that its defaults were written for. A new system is
 /// tested without a change here.
-@Suite("Long links, slow disks and restarts without a log", .serialized, .timeLimit(.minutes(60)))
+@Suite("Long links, slow disks and restarts without a log", .slow, .takingTurns, .serialized, .timeLimit(.minutes(60)))
 struct SlowSurroundingsTests {
     private static let systems = SystemCatalogue.all.entries.compactMap(\.cluster).map(\.descriptor.name)
     private static let seeds = UInt64(ProcessInfo.processInfo.environment["COORDBENCH_SEEDS"] ?? "") ?? 1

@@ -1,8 +1,9 @@
 import Foundation
 import Testing
+import Tier
 
 /// Code that isn't specialised is correct and several times slower, so no other test would notice.
-@Suite("The runtimes' code for one system")
+@Suite("The runtimes' code for one system", .takingTurns)
 struct SpecialisationTests {
     /// Tests/run optimises only one family. Tests/release looks at the code of all.
     @Test("each family is registered by a function that another module can specialise")

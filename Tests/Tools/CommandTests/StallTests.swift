@@ -8,9 +8,10 @@ import RESP
 import Statistics
 import Synchronization
 import Testing
+import Tier
 
 /// The harness's tests check the percentiles against theory, in virtual time. These hold however busy the machine is.
-@Suite("A server stall under load over a real socket", .timeLimit(.minutes(20)))
+@Suite("A server stall under load over a real socket", .slow, .takingTurns, .timeLimit(.minutes(20)))
 struct StallTests {
     private static let gapNanoseconds = 4e6
 

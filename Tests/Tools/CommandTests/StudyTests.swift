@@ -2,7 +2,7 @@ import Foundation
 import Testing
 import Tier
 
-@Suite("limit, tune and checkpoints", .timeLimit(.minutes(20)))
+@Suite("limit, tune and checkpoints", .slow, .takingTurns, .timeLimit(.minutes(20)))
 struct StudyTests {
     private struct Study: Decodable {
         var answer: [String]
@@ -69,7 +69,7 @@ struct StudyTests {
         #expect(found.figures["limit"] == 11)
     }
 
-    @Test("an option of a real system can be varied", .enabled(if: Tier.isAll))
+    @Test("an option of a real system can be varied", .needs("etcd"), .enabled(if: Tier.isAll))
     func watchers() async throws {
         let found = try await study(
             "limit etcd-watch --vary watchers=1..2 --until 'completed < 1' --nodes 1 --duration 1s --warm-up 100ms --allow-debug",
@@ -136,7 +136,7 @@ struct StudyTests {
     }
 
     @Test(
-        "a study that can't be made is refused",
+        "a study that can't be made is refused", .needs("etcd"),
         arguments: [
             ("limit raft --vary watchers --until leader-loss", "raft has no number 'watchers'"),
             ("limit raft --vary lease --until leader-loss", "lease has no effect on raft"),
@@ -155,7 +155,7 @@ struct StudyTests {
         ])
     func refused(line: String, message: String) async throws { try await run(line).expect(status: 64, error: message) }
 
-    @Test("a system whose elections can't be counted isn't tuned")
+    @Test("a system whose elections can't be counted isn't tuned", .needs("etcd"))
     func uncountedElections() async throws {
         let example = Command.package.appendingPathComponent("Documentation/examples/systems/etcd-http.yaml")
         let text = try String(contentsOf: example, encoding: .utf8) + "options: {election-ms: 1000}\n"

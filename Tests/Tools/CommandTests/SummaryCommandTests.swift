@@ -1,6 +1,7 @@
 import Testing
+import Tier
 
-@Suite("A summary hides no bad news")
+@Suite("A summary hides no bad news", .slow, .takingTurns)
 struct SummaryCommandTests {
     @Test(
         "its sentence is about what went wrong",

@@ -2,7 +2,7 @@ import Foundation
 import Testing
 import Tier
 
-@Suite("coordbench torture", .serialized)
+@Suite("coordbench torture", .slow, .takingTurns, .serialized)
 struct TortureTests {
     @Test("torture finds nothing in a short round of every system", .enabled(if: Tier.isAll))
     func findsNothing() async throws {

@@ -1,11 +1,12 @@
 import ByteCoding
 import RESP
 import Testing
+import Tier
 import Workload
 
 @testable import Torture
 
-@Suite("Torture's model of transactions")
+@Suite("Torture's model of transactions", .takingTurns)
 struct TransactionPlayerTests {
     enum Flaw: CaseIterable { case none, losesCommit, commitsInPart, keepsAborted }
 

@@ -3,7 +3,7 @@ import Records
 import Testing
 import Tier
 
-@Suite("Transactions through the command line", .serialized, .timeLimit(.minutes(20)))
+@Suite("Transactions through the command line", .slow, .takingTurns, .serialized, .timeLimit(.minutes(20)))
 struct TransactionTests {
     private static let stale = """
         {:process 0, :type :invoke, :f :txn, :value [[:append 5 1]]}
@@ -37,7 +37,7 @@ struct TransactionTests {
     }
 
     @Test(
-        "with default flags, each level shows the anomalies that Hermitage documents for PostgreSQL",
+        "with default flags, each level shows the anomalies that Hermitage documents for PostgreSQL", .needs("psql"),
         arguments: Tier.sample(1, of: [("mvcc", "snapshot-isolation"), ("postgresql-txn", "repeatable-read")]))
     func levels(system: String, middle: String) async throws {
         let expected: [String: Set<Anomaly>] = [

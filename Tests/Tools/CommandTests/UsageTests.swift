@@ -1,8 +1,9 @@
 import Foundation
 import Records
 import Testing
+import Tier
 
-@Suite("The command line")
+@Suite("The command line", .slow, .takingTurns)
 struct UsageTests {
     @Test("a command line without arguments prints the help")
     func help() async throws {

@@ -4,7 +4,7 @@ import Tier
 import Yams
 
 /// Runs the steps of the workflows in `Documentation/examples/ci`, in a project whose server is Redis.
-@Suite("The CI workflows", .serialized, .timeLimit(.minutes(20)))
+@Suite("The CI workflows", .slow, .takingTurns, .serialized, .timeLimit(.minutes(20)))
 struct WorkflowTests {
     private static let examples = Command.package.appending(path: "Documentation/examples")
 

@@ -1,12 +1,13 @@
 import Measurement
 import ProtocolKit
 import Testing
+import Tier
 import Verification
 import Workload
 
 @testable import Records
 
-@Suite("The assessment of a trial")
+@Suite("The assessment of a trial", .takingTurns)
 struct AssessmentTests {
     private typealias Change = @Sendable (inout Observations) -> Void
 

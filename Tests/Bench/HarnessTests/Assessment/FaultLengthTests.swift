@@ -1,10 +1,11 @@
 import ProtocolKit
 import Records
 import Testing
+import Tier
 
 @testable import LoadGeneration
 
-@Suite("A fault that begins late")
+@Suite("A fault that begins late", .takingTurns)
 struct FaultLengthTests {
     @Test(
         "keeps its length, unless the loss is small",

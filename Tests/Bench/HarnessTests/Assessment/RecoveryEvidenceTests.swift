@@ -1,12 +1,13 @@
 import ProtocolKit
 import Testing
+import Tier
 import Verification
 
 @testable import Harness
 @testable import LoadGeneration
 @testable import Records
 
-@Suite("The return of service after faults")
+@Suite("The return of service after faults", .takingTurns)
 struct RecoveryEvidenceTests {
     /// A store of which only one write in `every` succeeds for a span of milliseconds.
     private func failing(_ span: Range<UInt64>, every: UInt64, faults: [String] = ObservedTrial.crash) throws

@@ -1,10 +1,11 @@
 import ProtocolKit
 import Records
 import Testing
+import Tier
 
 @testable import LoadGeneration
 
-@Suite("A lock that is staked on a fault")
+@Suite("A lock that is staked on a fault", .takingTurns)
 struct StakedLockTests {
     /// A lock server in virtual time. Each request takes a millisecond, and a waiter asks again as often.
     private final class Server {

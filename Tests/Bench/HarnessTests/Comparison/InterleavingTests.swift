@@ -9,7 +9,7 @@ import Verification
 @testable import Harness
 @testable import Records
 
-@Suite("Trials that a run interleaves", .serialized)
+@Suite("Trials that a run interleaves", .takingTurns, .serialized)
 struct InterleavingTests {
     @Test(
         "systems under one closed loop share blocks, as far as the window has room for them",

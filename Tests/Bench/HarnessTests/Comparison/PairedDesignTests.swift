@@ -1,11 +1,12 @@
 import ProtocolKit
 import Testing
+import Tier
 
 @testable import Harness
 @testable import LoadGeneration
 @testable import Records
 
-@Suite("A paired design")
+@Suite("A paired design", .takingTurns)
 struct PairedDesignTests {
     static func design(
         _ text: String = "raft", length: PairedDesign.Length = .blocks(6), b: String = "other"
@@ -108,7 +109,7 @@ struct PairedDesignTests {
     }
 }
 
-@Suite("Running a paired design")
+@Suite("Running a paired design", .takingTurns)
 struct PairedRunTests {
     /// A clock that a trial advances.
     private final class Clock {

@@ -10,7 +10,7 @@ import Tier
 @testable import LoadGeneration
 @testable import Records
 
-@Suite("Trials that take turns", .serialized)
+@Suite("Trials that take turns", .takingTurns, .serialized)
 struct TurnTakingTests {
     private static func plan(_ systems: String, _ more: String) throws -> [PlannedTrial] {
         try ScenarioFixtures.plan(

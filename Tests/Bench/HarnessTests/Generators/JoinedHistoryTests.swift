@@ -5,13 +5,14 @@ import Locks
 import ProtocolKit
 import Ranks
 import Testing
+import Tier
 import Verification
 import Workload
 
 @testable import Harness
 @testable import LoadGeneration
 
-@Suite("Histories of hosts with different clocks")
+@Suite("Histories of hosts with different clocks", .takingTurns)
 struct JoinedHistoryTests {
     private typealias Ended<Judge: HistoryJudge> = (
         host: Int, Judge.Note, Completion<Judge.Result>, micros: ClosedRange<UInt64>

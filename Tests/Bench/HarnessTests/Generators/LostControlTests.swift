@@ -2,13 +2,14 @@ import Foundation
 import LoopbackRuntime
 import ProtocolKit
 import Testing
+import Tier
 
 @testable import Deployments
 @testable import Harness
 @testable import RankJobs
 @testable import Ranks
 
-@Suite("A trial notices that it can't watch or strike its processes")
+@Suite("A trial notices that it can't watch or strike its processes", .takingTurns)
 struct LostControlTests {
     /// A node's rank, which starts the node and then fails to do anything else.
     private final class BrokenRank: RankService {

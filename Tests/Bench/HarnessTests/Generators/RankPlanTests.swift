@@ -1,12 +1,13 @@
 import Systems
 import Testing
+import Tier
 
 @testable import Harness
 @testable import InputFiles
 @testable import RankJobs
 @testable import Records
 
-@Suite("Which rank does what")
+@Suite("Which rank does what", .takingTurns)
 struct RankPlanTests {
     private static func place(_ text: String, size: Int = 5, _ change: (inout RankPlan) -> Void = { _ in }) throws
         -> [PlannedTrial]

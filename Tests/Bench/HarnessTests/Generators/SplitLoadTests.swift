@@ -1,13 +1,14 @@
 import ProtocolKit
 import Systems
 import Testing
+import Tier
 import Workload
 
 @testable import Harness
 @testable import LoadGeneration
 @testable import Records
 
-@Suite("A load that several generators make", .serialized)
+@Suite("A load that several generators make", .takingTurns, .serialized)
 struct SplitLoadTests {
     private static func plan(_ text: String) throws -> PlannedTrial {
         try #require(

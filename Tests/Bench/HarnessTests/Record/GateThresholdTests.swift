@@ -1,8 +1,9 @@
 import Harness
 import Records
 import Testing
+import Tier
 
-@Suite("A gate's condition")
+@Suite("A gate's condition", .takingTurns)
 struct GateThresholdTests {
     @Test(
         "a bound may be the baseline times a factor or plus an offset",

@@ -1,10 +1,11 @@
 import Glibc
 import Testing
+import Tier
 
 @testable import Harness
 @testable import Records
 
-@Suite("The place of a run")
+@Suite("The place of a run", .takingTurns)
 struct RunPlaceTests {
     private let noon = WallTime(millisecondsSince1970: 1_740_830_400_000)
 

@@ -11,7 +11,7 @@ import Workload
 
 @testable import Harness
 
-@Suite("A restart of all nodes with real logs", .serialized)
+@Suite("A restart of all nodes with real logs", .takingTurns, .serialized)
 struct RestartOnDiskTests {
     @Test("all state on disk survives a restart", arguments: Tier.sample(5, of: RestartTests.subjects))
     func keepsState(subject: RestartTests.Subject) async throws {

@@ -11,7 +11,7 @@ import Workload
 /// The number of seeds per system; `COORDBENCH_SEEDS` asks for more than the fixed few.
 private let seedCount = ProcessInfo.processInfo.environment["COORDBENCH_SEEDS"].flatMap(UInt64.init) ?? 6
 
-@Suite("A restart of all nodes")
+@Suite("A restart of all nodes", .takingTurns)
 struct RestartTests {
     struct Subject: Sendable, CustomTestStringConvertible {
         var variant: String

@@ -4,11 +4,12 @@ import Locks
 import LoopbackRuntime
 import ProtocolKit
 import Testing
+import Tier
 
 @testable import LockServices
 
 /// The same nodes and clients as in the simulator, on sockets.
-@Suite("Lock recipes on sockets", .timeLimit(.minutes(20)))
+@Suite("Lock recipes on sockets", .takingTurns, .timeLimit(.minutes(20)))
 struct RecipeSocketTests {
     @Test(
         "a lock passes between clients with increasing tokens, even while the former leader is down")

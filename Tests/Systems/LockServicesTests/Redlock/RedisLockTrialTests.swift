@@ -6,6 +6,7 @@ import ProtocolKit
 import RESP
 import Records
 import Testing
+import Tier
 
 @testable import Deployments
 @testable import Harness
@@ -13,7 +14,7 @@ import Testing
 @testable import LoadGeneration
 @testable import RESPServers
 
-@Suite("Locks on external servers", .serialized, .timeLimit(.minutes(20)))
+@Suite("Locks on external servers", .takingTurns, .serialized, .timeLimit(.minutes(20)))
 struct RedisLockTrialTests {
     private static let catalogue = SystemCatalogue([
         CatalogueEntry(cluster: ClusterEntry(RedisLockSystem.self)),

@@ -1,6 +1,7 @@
 import Testing
+import Tier
 
-@Suite("Addresses and secrets in commands")
+@Suite("Addresses and secrets in commands", .slow, .takingTurns)
 struct AddressCommandTests {
     /// Runs its arguments beside a server of Consul's API, which wants the token `S3CRET-token` and repeats it in errors.
     /// `PORT` stands for the server's port. If `server.pem` exists, the server speaks TLS.

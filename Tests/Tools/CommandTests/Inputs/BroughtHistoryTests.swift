@@ -1,6 +1,7 @@
 import Testing
+import Tier
 
-@Suite("Histories as other programs write them")
+@Suite("Histories as other programs write them", .takingTurns)
 struct BroughtHistoryTests {
     /// EDN events from short lines such as `0 ok write 1`.
     private static func edn(_ events: String...) -> String {

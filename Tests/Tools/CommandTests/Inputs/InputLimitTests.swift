@@ -1,7 +1,8 @@
 import Foundation
 import Testing
+import Tier
 
-@Suite("The limits of inputs")
+@Suite("The limits of inputs", .takingTurns)
 struct InputLimitTests {
     @Test(
         "an input past its limit is refused in little memory",

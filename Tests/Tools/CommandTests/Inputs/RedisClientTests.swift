@@ -1,7 +1,8 @@
 import Foundation
 import Testing
+import Tier
 
-@Suite("Redis's own clients on served nodes", .serialized)
+@Suite("Redis's own clients on served nodes", .needs("redis-server"), .slow, .takingTurns, .serialized)
 struct RedisClientTests {
     private static let flags = ["--durability", "memory", "--isolation", "shared"]
 
@@ -16,7 +17,7 @@ struct RedisClientTests {
 
     @Test(
         "redis-py works with its defaults, and what is refused has no effect",
-        .enabled(if: FileManager.default.isExecutableFile(atPath: Command.python), "Tests/run installs redis-py"))
+        .needs(Command.python))
     func library() async throws {
         try await python(
             """

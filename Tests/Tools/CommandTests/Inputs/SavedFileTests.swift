@@ -1,7 +1,8 @@
 import Foundation
 import Testing
+import Tier
 
-@Suite("Files as editors and spreadsheets save them")
+@Suite("Files as editors and spreadsheets save them", .slow, .takingTurns)
 struct SavedFileTests {
     private static let baseline = """
         section,subject,operation,metric,value,lowest,highest,repetitions

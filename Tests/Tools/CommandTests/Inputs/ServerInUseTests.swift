@@ -1,7 +1,8 @@
 import Foundation
 import Testing
+import Tier
 
-@Suite("A Redis in the state that people have it in", .serialized)
+@Suite("A Redis in the state that people have it in", .needs("redis-server"), .slow, .takingTurns, .serialized)
 struct ServerInUseTests {
     private func withRedis(_ commands: String..., body: (RedisServer) async throws -> Void) async throws {
         try await TemporaryFolder.with { folder in

@@ -1,6 +1,7 @@
 import Testing
+import Tier
 
-@Suite("Values as people type them")
+@Suite("Values as people type them", .slow, .takingTurns)
 struct TypedValueTests {
     @Test(
         "the plan shows what was meant",

@@ -1,7 +1,8 @@
 import Harness
 import Testing
+import Tier
 
-@Suite("etcd's quota, as different versions and users see it")
+@Suite("etcd's quota, as different versions and users see it", .needs("etcd"), .slow, .takingTurns)
 struct EtcdQuotaTests {
     /// Loads a server that has 1 MiB of its quota free. Returns the run's error, and the writes that found it full.
     private func run(_ system: String, _ conduct: String) async throws -> (value: String, told: Int) {

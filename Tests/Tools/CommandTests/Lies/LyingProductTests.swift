@@ -9,7 +9,9 @@ import Verification
 
 /// Runs the default load of each real system against servers that lie. A new system fails until
 /// ``LyingProduct/lies`` has a lie for each property that it promises.
-@Suite("Real systems whose servers lie", .serialized, .timeLimit(.minutes(60)))
+@Suite(
+    "Real systems whose servers lie", .needs("redis-server", "etcd"), .slow, .takingTurns, .serialized,
+    .timeLimit(.minutes(60)))
 struct LyingProductTests {
     /// A lie is told once in this many occasions. With a multiple of 10, all would meet the same of the 10 watchers.
     private static let interval = ProcessInfo.processInfo.environment["COORDBENCH_EVERY_SYSTEM"] == "1" ? 1_001 : 13

@@ -12,7 +12,7 @@ import Workload
 
 /// Runs the default load of the catalogue's systems against servers that lie. A new system is tested without a change
 /// here, and fails until ``Lie/all`` has a lie for each property that it promises.
-@Suite("Servers that lie", .serialized, .timeLimit(.minutes(60)))
+@Suite("Servers that lie", .slow, .takingTurns, .serialized, .timeLimit(.minutes(60)))
 struct LyingServerTests {
     private typealias Flags = [(field: TrialSetting, values: [String])]
 

@@ -1,7 +1,8 @@
 import Foundation
 import Testing
+import Tier
 
-@Suite("The page on the architecture")
+@Suite("The page on the architecture", .takingTurns)
 struct ArchitecturePageTests {
     private let page = Page(path: "Documentation/architecture.md")
 

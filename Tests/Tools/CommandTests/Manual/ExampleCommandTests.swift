@@ -2,7 +2,7 @@ import Foundation
 import Testing
 import Tier
 
-@Suite("The commands of the manual", .serialized, .timeLimit(.minutes(20)))
+@Suite("The commands of the manual", .needs("etcd"), .slow, .takingTurns, .serialized, .timeLimit(.minutes(20)))
 struct ExampleCommandTests {
     /// The address in the manual that stands for the reader's cluster.
     private static let cluster = "etcd://a:2379,b:2379,c:2379"

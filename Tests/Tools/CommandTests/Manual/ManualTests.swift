@@ -1,7 +1,8 @@
 import Foundation
 import Testing
+import Tier
 
-@Suite("The shape of the manual")
+@Suite("The shape of the manual", .takingTurns)
 struct ManualTests {
     @Test("the README, the guide, the figures and all that is written by hand stay within their words")
     func length() throws {

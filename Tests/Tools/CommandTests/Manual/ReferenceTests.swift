@@ -4,6 +4,7 @@ import Placement
 import Records
 import Systems
 import Testing
+import Tier
 import UserText
 import Workload
 
@@ -12,7 +13,7 @@ import Workload
 @testable import InputFiles
 
 /// The generated pages of the reference, which `COORDBENCH_UPDATE_GOLDEN=1` rewrites.
-@Suite("The reference")
+@Suite("The reference", .takingTurns)
 struct ReferenceTests {
     private func expect(_ name: String, title: String, _ blocks: [String]) throws {
         let page = Page(path: "Documentation/reference/\(name).md")

@@ -3,7 +3,7 @@ import Testing
 import Tier
 import Yams
 
-@Suite("The release workflow", .timeLimit(.minutes(20)))
+@Suite("The release workflow", .slow, .takingTurns, .timeLimit(.minutes(20)))
 struct ReleaseWorkflowTests {
     /// A stand-in for GitHub's tool, which knows a release once it has been created.
     private static let tool = """

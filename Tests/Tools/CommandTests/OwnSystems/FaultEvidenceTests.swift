@@ -1,8 +1,9 @@
 import Foundation
 import Records
 import Testing
+import Tier
 
-@Suite("Faults of a system file", .serialized)
+@Suite("Faults of a system file", .needs("python3"), .slow, .takingTurns, .serialized)
 struct FaultEvidenceTests {
     private static let load = "--clients 2 --think 5ms --warm-up 0s --duration 3s"
     private static let crash = "--fault '500ms kill 0' --fault '600ms restart 0'"
@@ -58,7 +59,9 @@ struct FaultEvidenceTests {
         }
     }
 
-    @Test("a cut holds for new processes, and is missed if they dial past the relay", arguments: [false, true])
+    @Test(
+        "a cut holds for new processes, and is missed if they dial past the relay", .needs("redis-server"),
+        arguments: [false, true])
     func shortConnections(bypasses: Bool) async throws {
         try await TemporaryFolder.with { folder in
             let answers = folder.appendingPathComponent("answers").path
@@ -88,7 +91,7 @@ struct FaultEvidenceTests {
         }
     }
 
-    @Test("systems that take turns get fresh servers in every block of a comparison")
+    @Test("systems that take turns get fresh servers in every block of a comparison", .needs("redis-server"))
     func starts() async throws {
         try await TemporaryFolder.with { folder in
             let path = folder.appendingPathComponent("mine.yaml").path

@@ -3,7 +3,9 @@ import Records
 import Testing
 import Tier
 
-@Suite("Commands and answers of a system file that go wrong", .timeLimit(.minutes(20)))
+@Suite(
+    "Commands and answers of a system file that go wrong", .needs("python3"), .slow, .takingTurns,
+    .timeLimit(.minutes(20)))
 struct OwnSystemInputTests {
     private static let load = "--duration 120s --warm-up 0s --requests 300"
 

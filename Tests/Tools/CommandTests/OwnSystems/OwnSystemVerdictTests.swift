@@ -3,7 +3,7 @@ import Records
 import Testing
 import Tier
 
-@Suite("Verdicts on systems that files describe", .timeLimit(.minutes(20)))
+@Suite("Verdicts on systems that files describe", .needs("python3"), .slow, .takingTurns, .timeLimit(.minutes(20)))
 struct OwnSystemVerdictTests {
     private static let load = "--duration 120s --warm-up 0s --requests"
 

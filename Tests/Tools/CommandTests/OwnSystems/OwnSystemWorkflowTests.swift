@@ -3,7 +3,7 @@ import Records
 import Testing
 import Tier
 
-@Suite("Working with a system file", .timeLimit(.minutes(20)))
+@Suite("Working with a system file", .needs("python3"), .slow, .takingTurns, .timeLimit(.minutes(20)))
 struct OwnSystemWorkflowTests {
     private static let load = "--duration 120s --warm-up 0s --requests 300 --key-count 20"
 
@@ -61,7 +61,7 @@ struct OwnSystemWorkflowTests {
         }
     }
 
-    @Test("a built-in driver serves the nodes that a file starts")
+    @Test("a built-in driver serves the nodes that a file starts", .needs("redis-server"))
     func driver() async throws {
         let text = "service: key-value\nstart: redis-server --bind $HOST --port $PORT --dir $DATA\nclient: redis\n"
         let run = try await OwnSystem.run(text, Self.load)

@@ -3,7 +3,7 @@ import Records
 import Testing
 import Tier
 
-@Suite("The recovery of a system file's replicas", .serialized)
+@Suite("The recovery of a system file's replicas", .needs("python3"), .slow, .takingTurns, .serialized)
 struct ReplicaRecoveryTests {
     private static let script = Command.package.appendingPathComponent(
         "Tests/Tools/CommandTests/OwnSystems/replicas.py")
@@ -50,7 +50,7 @@ struct ReplicaRecoveryTests {
     }
 
     @Test(
-        "with a built-in driver, a restarted node must serve too",
+        "with a built-in driver, a restarted node must serve too", .needs("etcd"),
         arguments: Tier.sample(1, of: [("key-value", "reads"), ("lock", "requests for locks")]))
     func builtInDriver(service: String, requests: String) async throws {
         let example = Command.package.appendingPathComponent("Documentation/examples/systems/etcd.yaml")

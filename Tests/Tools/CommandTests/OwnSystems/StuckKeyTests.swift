@@ -2,7 +2,7 @@ import Records
 import Testing
 import Tier
 
-@Suite("One key or lock that is stuck after a fault", .serialized)
+@Suite("One key or lock that is stuck after a fault", .needs("python3"), .slow, .takingTurns, .serialized)
 struct StuckKeyTests {
     private static let services = [
         ("lock", "a lock was never granted again"), ("transactions", "some keys took no write"),

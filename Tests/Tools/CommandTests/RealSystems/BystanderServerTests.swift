@@ -2,7 +2,9 @@ import Foundation
 import Testing
 import Tier
 
-@Suite("An application beside a load on its servers", .serialized, .timeLimit(.minutes(20)))
+@Suite(
+    "An application beside a load on its servers", .needs("redis-server", "etcd", "java", "psql"), .slow, .takingTurns,
+    .serialized, .timeLimit(.minutes(20)))
 struct BystanderServerTests {
     /// A server, and the application of `bystander.py` on it.
     private struct Scene {

@@ -71,7 +71,7 @@ private struct RankRun {
     }
 }
 
-@Suite("Runs on several hosts", .serialized, .timeLimit(.minutes(10)))
+@Suite("Runs on several hosts", .needs("etcd", "mpirun"), .slow, .takingTurns, .serialized, .timeLimit(.minutes(10)))
 struct DistributedTests {
     @Test(
         "five hosts with different clocks give one record and one verdict, with the leader killed",

@@ -3,7 +3,9 @@ import Records
 import Testing
 import Tier
 
-@Suite("Drills and unplanned outages on running servers", .serialized, .timeLimit(.minutes(20)))
+@Suite(
+    "Drills and unplanned outages on running servers", .needs("redis-server", "etcd"), .slow, .takingTurns, .serialized,
+    .timeLimit(.minutes(20)))
 struct DrillServerTests {
     private static let light = "--clients 3 --think 5ms --key-count 4 --warm-up 0s"
 

@@ -2,7 +2,7 @@ import Records
 import Testing
 import Tier
 
-@Suite("etcd with a learner or a proxy", .serialized, .timeLimit(.minutes(20)))
+@Suite("etcd with a learner or a proxy", .needs("etcd"), .slow, .takingTurns, .serialized, .timeLimit(.minutes(20)))
 struct EtcdSetUpServerTests {
     private static let light = "--clients 4 --think 5ms --warm-up 0s --timeout 20s"
 

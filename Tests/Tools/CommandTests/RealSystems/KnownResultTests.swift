@@ -3,7 +3,9 @@ import Testing
 import Tier
 import Verification
 
-@Suite("Known results of real systems", .serialized, .timeLimit(.minutes(20)))
+@Suite(
+    "Known results of real systems", .needs("redis-server", "etcd", "java"), .slow, .takingTurns, .serialized,
+    .timeLimit(.minutes(20)))
 struct KnownResultTests {
     /// A reader and a writer are cut off with a follower, while two other clients go on.
     private static let partition =

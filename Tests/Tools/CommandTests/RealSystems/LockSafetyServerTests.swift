@@ -2,7 +2,9 @@ import Foundation
 import Testing
 import Tier
 
-@Suite("The safety of real locks", .timeLimit(.minutes(20)))
+@Suite(
+    "The safety of real locks", .needs("redis-server", "etcd", "java", "psql"), .slow, .takingTurns,
+    .timeLimit(.minutes(20)))
 struct LockSafetyServerTests {
     private func cells(of lock: String, in output: String) -> [String] {
         let row = output.split(separator: "\n").first { $0.hasPrefix("\(lock) ") }

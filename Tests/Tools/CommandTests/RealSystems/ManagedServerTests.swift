@@ -4,7 +4,9 @@ import Records
 import Testing
 import Tier
 
-@Suite("Access, logs and disks of the servers that a trial starts", .serialized, .timeLimit(.minutes(20)))
+@Suite(
+    "Access, logs and disks of the servers that a trial starts", .needs("redis-server", "etcd", "java", "psql"), .slow,
+    .takingTurns, .serialized, .timeLimit(.minutes(20)))
 struct ManagedServerTests {
     private static let light = "--clients 2 --think 5ms --key-count 4 --warm-up 0s"
 

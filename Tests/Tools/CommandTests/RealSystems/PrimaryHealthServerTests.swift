@@ -2,7 +2,9 @@ import Foundation
 import Testing
 import Tier
 
-@Suite("doctor on Redis and PostgreSQL", .serialized, .timeLimit(.minutes(20)))
+@Suite(
+    "doctor on Redis and PostgreSQL", .needs("redis-server", "psql"), .slow, .takingTurns, .serialized,
+    .timeLimit(.minutes(20)))
 struct PrimaryHealthServerTests {
     @Test(
         "Redis with a replica that lags or is down, without syncs, slow, nearly full, and without the replicas it needs"

@@ -2,7 +2,9 @@ import Foundation
 import Testing
 import Tier
 
-@Suite("doctor on etcd, ZooKeeper and Consul", .serialized, .timeLimit(.minutes(20)))
+@Suite(
+    "doctor on etcd, ZooKeeper and Consul", .needs("etcd", "java"), .slow, .takingTurns, .serialized,
+    .timeLimit(.minutes(20)))
 struct QuorumHealthServerTests {
     /// The long timeouts keep a member that is cut off a follower.
     private static let systems =

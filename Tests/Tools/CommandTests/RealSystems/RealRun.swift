@@ -4,6 +4,7 @@ import Harness
 import LoopbackRuntime
 import Records
 import Testing
+import Tier
 
 /// A run of the command on real systems, with its records.
 struct RealRun {
@@ -11,8 +12,7 @@ struct RealRun {
     let records: [TrialRecord]
 
     /// Debian has no Consul, so its tests are skipped where it isn't installed.
-    static let hasConsul = (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":")
-        .contains { FileManager.default.isExecutableFile(atPath: "\($0)/consul") }
+    static let hasConsul = Tier.isInstalled("consul")
 
     /// - Parameter line: the arguments of `coordbench run`.
     init(_ line: String, in folder: URL? = nil, environment: [String: String] = [:]) async throws {

@@ -3,7 +3,9 @@ import Records
 import Testing
 import Tier
 
-@Suite("Real systems that run already", .serialized, .timeLimit(.minutes(20)))
+@Suite(
+    "Real systems that run already", .needs("redis-server", "etcd", "java", "psql"), .slow, .takingTurns, .serialized,
+    .timeLimit(.minutes(20)))
 struct RunningServerTests {
     private static let light = "--clients 4 --think 5ms --warm-up 0s --timeout 20s"
     private static let store = "\(light) --key-count 4 --mix get=2,put=1,cas=1"

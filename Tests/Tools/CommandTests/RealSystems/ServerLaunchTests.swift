@@ -1,7 +1,10 @@
 import Foundation
 import Testing
+import Tier
 
-@Suite("The arguments and files with which managed servers are started", .timeLimit(.minutes(10)))
+@Suite(
+    "The arguments and files with which managed servers are started", .needs("etcd"), .slow, .takingTurns,
+    .timeLimit(.minutes(10)))
 struct ServerLaunchTests {
     /// Runs a system on a script that ends at once, and returns the arguments and the files that the script got.
     ///

@@ -1,0 +1,24 @@
+import Glibc
+import Testing
+
+extension Trait where Self == ConditionTrait {
+    /// Skips a test unless these programs are in `PATH`. Under `Tests/run`, which installs them, it never skips.
+    package static func needs(_ programs: String...) -> Self {
+        let missing = Tier.isSetUp ? [] : programs.filter { !Tier.isInstalled($0) }
+        return .enabled(if: missing.isEmpty, "it needs \(missing.joined(separator: ", ")); Tests/run installs that")
+    }
+
+    /// Leaves a test out of a plain `swift test`, unless a filter has chosen it.
+    package static var slow: Self {
+        let isChosen = CommandLine.arguments.contains { $0.hasPrefix("--filter") }
+        return .enabled(if: Tier.isSetUp || isChosen, "it is slow; run it with --filter, or with Tests/run")
+    }
+}
+
+extension Tier {
+    /// Whether a program is in `PATH`, or at a path that begins with a slash.
+    package static func isInstalled(_ program: String) -> Bool {
+        let folders = program.hasPrefix("/") ? [""] : (variable("PATH") ?? "").split(separator: ":")
+        return folders.contains { access("\($0)/\(program)", X_OK) == 0 }
+    }
+}
