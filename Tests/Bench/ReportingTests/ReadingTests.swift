@@ -76,6 +76,26 @@ struct ReadingTests {
         #expect(wide.contains(String(repeating: "▁", count: 20)), "a wide terminal leaves no holes: \(wide)")
     }
 
+    @Test("a table names the kind of operation whose outage it shows", arguments: [nil, "put"])
+    func outageOfKind(kind: String?) throws {
+        let second: UInt64 = 1_000_000_000
+        let records = try ["raft", "zab"].map { name in
+            var record = Fixtures.raft
+            record.plan.variant = name
+            record.plan.faults = [try TimedFault(parsing: "1s kill 0")]
+            record.faults = [FaultRecord(fault: "kill 0", afterNanoseconds: second)]
+            var period = AvailabilityRecord(
+                side: "all", since: "kill 0", fromNanoseconds: second, toNanoseconds: 5 * second, clients: 1, kinds: [],
+                longestSilenceNanoseconds: second, servedShare: 0.5)
+            period.outages = [OutageRecord(second..<3 * second)]
+            period.outages?[0].kind = kind
+            record.availability = [period]
+            return record
+        }
+        let text = try Report.render(Self.results(records), format: .markdown)
+        #expect(text.contains("2.00 s") && text.contains("2.00 s (put)") == (kind != nil), "\(text)")
+    }
+
     @Test("an outage is shown in full if it takes most of the window and outlasts the restart")
     func longOutage() throws {
         let second: UInt64 = 1_000_000_000
@@ -232,6 +252,7 @@ struct TerminalTests {
     @Test("a strip shows the dip where it is")
     func strip() {
         #expect(Strip.text([8, 8, 0, 4, 8]) == "██▁▅█")
+        #expect(Strip.fullRate(of: [0, 8, 8, 8, 8, 100]) == 10 && Strip.fullRate(of: [0, 8]) == 8)
         #expect(Strip.text([]) == "")
         #expect(Strip.text([Double](repeating: 1, count: 600), width: 60).count == 60)
     }

@@ -140,9 +140,12 @@ package enum Assessment {
     /// A checker doesn't know that a dead node may be the reason why it had too little to judge.
     private static func adviseRestart(in record: inout TrialRecord) {
         guard record.endsWithoutService || TrialValidity.hasErrors(record) else { return }
+        // A node that restarts without a log breaks most promises.
+        let lacksLog = record.plan.setsDurability && record.plan.durability == .memory
+        let advice = "a killed node stayed down, so add a restart" + (lacksLog ? " and --durability synced" : "")
         for place in record.verdicts.indices where record.plan.isJudged {
             guard let reason = record.verdicts[place].verdict.reason else { continue }
-            record.verdicts[place].verdict = .unknown(reason: "\(reason); a killed node stayed down, so add a restart")
+            record.verdicts[place].verdict = .unknown(reason: "\(reason); \(advice)")
         }
     }
 

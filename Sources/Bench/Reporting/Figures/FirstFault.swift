@@ -78,6 +78,15 @@ struct FirstFault {
         return record.partialOutage == nil ? whole : record.longestOutage ?? whole
     }
 
+    /// The only kind of operation that waited through all of ``worstOutage``; nil if all kinds did.
+    var kindOfWorstOutage: String? {
+        let outages = (record.sides.first ?? []).filter { !$0.since.isEmpty }.flatMap { $0.outages ?? [] }
+        guard let longest = outages.max(by: { $0.nanoseconds < $1.nanoseconds }), let worst = worstOutage else {
+            return nil
+        }
+        return worst.nanoseconds <= longest.nanoseconds ? longest.kind : nil
+    }
+
     /// Whether a further fault struck during ``outage``, and so may have prolonged it.
     var isOutageProlonged: Bool {
         guard let longest = sides.first?.flatMap({ $0.outages ?? [] }).max(by: { $0.nanoseconds < $1.nanoseconds }),

@@ -11,9 +11,14 @@ enum Strip {
 
     /// Rates from 0 to 1. A burst, as after a fault, is cut off so that it doesn't flatten the rest.
     static func levels(of rates: [Double]) -> [Double] {
+        guard let full = fullRate(of: rates) else { return rates }
+        return rates.map { min(1, $0 / full) }
+    }
+
+    /// The rate that fills a character; nil if all rates are 0.
+    static func fullRate(of rates: [Double]) -> Double? {
         let positive = rates.filter { $0 > 0 }.sorted()
-        guard let largest = positive.last else { return rates }
-        return rates.map { min(1, $0 / min(largest, 1.25 * positive[positive.count * 3 / 4])) }
+        return positive.last.map { min($0, 1.25 * positive[positive.count * 3 / 4]) }
     }
 
     /// Renders points with coordinates in 0...1 as exactly `width` characters, with spaces for gaps.

@@ -136,6 +136,9 @@ struct TextRenderer {
         let largest = lines.map { entry in
             if style.width < 60 { return "" }
             let most = entry.line.points.max { $0.y < $1.y }?.y ?? 0
+            if entry.line.stroke == .area, let full = Strip.fullRate(of: entry.line.points.map(\.y)), full < most {
+                return style.shown("cut at \(entry.panel.axis.text(full))")
+            }
             return style.shown("max \(entry.panel.axis.text(most))")
         }
         let room = max(8, style.width - left - 2 - (largest.map(\.count).max() ?? 0))

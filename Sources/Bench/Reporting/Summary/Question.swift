@@ -143,6 +143,9 @@ struct Question {
 
     private static func text(of figure: Figure, in row: ResultRow) -> String {
         guard let reading = figure.reading(of: row) else { return "–" }
+        if figure.title == Figure.worstOutage.title, let kind = row.kindWithoutService {
+            return "\(reading.text) (\(kind))"
+        }
         let isUnrecovered = figure.title == Figure.recovery.title && reading.certainty == .lowerBound
         return isUnrecovered ? "not in \(reading.number)" : reading.text
     }
@@ -188,6 +191,12 @@ extension TrialRecord {
 }
 
 extension ResultRow {
+    /// The kind of operation whose outage was the worst in every repetition, while others were served.
+    fileprivate var kindWithoutService: String? {
+        let kinds = records.map { FirstFault($0)?.kindOfWorstOutage }.uniqued()
+        return kinds.count == 1 ? kinds[0] : nil
+    }
+
     fileprivate var hasBadNews: Bool {
         !verdict.isCorrect || gravestDoubt?.isOfMachine == false || records.contains(where: \.hasExplainedErrors)
     }

@@ -67,7 +67,11 @@ struct RecoveryEvidenceTests {
         seen.load = LoadObservation(isForeign: false)
         seen.load?.isShortOfNodes = true
         seen.history?.verdicts[0].verdict = .unknown(reason: "no balance was read")
-        #expect(seen.assessed.verdict.reason == "no balance was read; a killed node stayed down, so add a restart")
+        let advice = "no balance was read; a killed node stayed down, so add a restart"
+        seen.measured.plan.durability = .synced
+        #expect(seen.assessed.verdict.reason == advice)
+        seen.measured.plan.durability = .memory
+        #expect(seen.assessed.verdict.reason == advice + " and --durability synced")
     }
 
     @Test("each kind of operation has its own outage")
