@@ -244,9 +244,12 @@ let package = Package(
                 "Records", "UserText", "Verification",
             ], path: "Sources/Bench/RESPServers", swiftSettings: untimed),
         .target(
+            name: "Builds", dependencies: ["Deployments", "InputFiles", "LoadGeneration"], path: "Sources/Bench/Builds",
+            swiftSettings: untimed),
+        .target(
             name: "Harness",
             dependencies: [
-                "Deployments", "InputFiles", "LoadGeneration", "LoopbackRuntime", "Measurement", "Migration",
+                "Builds", "Deployments", "InputFiles", "LoadGeneration", "LoopbackRuntime", "Measurement", "Migration",
                 "Placement", "ProtocolKit", "RESPServers", "Ranks", "Records", "Simulation", "SystemFiles",
                 "ThreadLocks", "UserText", "Verification", "Workload", .product(name: "Yams", package: "Yams"),
             ], path: "Sources/Bench/Harness", swiftSettings: untimed),
@@ -271,8 +274,9 @@ let package = Package(
         .target(
             name: "Gates",
             dependencies: [
-                "Analysis", "Harness", "InputFiles", "LoadGeneration", "LoopbackRuntime", "Measurement", "ProtocolKit",
-                "Records", "Simulation", "Statistics", "UserText", .product(name: "Yams", package: "Yams"),
+                "Analysis", "Builds", "Harness", "InputFiles", "LoadGeneration", "LoopbackRuntime", "Measurement",
+                "ProtocolKit", "Records", "Simulation", "Statistics", "UserText",
+                .product(name: "Yams", package: "Yams"),
             ], path: "Sources/Bench/Gates", swiftSettings: untimed),
         .target(
             name: "Reporting",
@@ -283,10 +287,10 @@ let package = Package(
         .target(
             name: "CoordbenchCommand",
             dependencies: [
-                "Analysis", "ByteCoding", "CJemalloc", "Gates", "Harness", "Health", "InputFiles", "Isolation",
-                "LoadGeneration", "LoopbackRuntime", "Measurement", "Placement", "ProtocolKit", "RESP", "RESPServers",
-                "RankJobs", "Ranks", "Records", "Reporting", "Simulation", "SystemFiles", "ThreadLocks", "Torture",
-                "UserText", "Verification", "Workload",
+                "Analysis", "Builds", "ByteCoding", "CJemalloc", "Gates", "Harness", "Health", "InputFiles",
+                "Isolation", "LoadGeneration", "LoopbackRuntime", "Measurement", "Placement", "ProtocolKit", "RESP",
+                "RESPServers", "RankJobs", "Ranks", "Records", "Reporting", "Simulation", "SystemFiles", "ThreadLocks",
+                "Torture", "UserText", "Verification", "Workload",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ], path: "Sources/Tools/CoordbenchCommand", swiftSettings: untimed),
         // The runtimes are specialised for every system. There is one target per family, so that they compile in
@@ -483,7 +487,7 @@ let package = Package(
         .testTarget(
             name: "CommandTests",
             dependencies: [
-                "Analysis", "ByteCoding", "Consensus", "CoordbenchCommand", "Gates", "Harness", "InputFiles",
+                "Analysis", "Builds", "ByteCoding", "Consensus", "CoordbenchCommand", "Gates", "Harness", "InputFiles",
                 "Isolation", "KeyValue", "Ledgers", "LoadGeneration", "LoopbackRuntime", "Measurement", "Placement",
                 "ProtocolKit", "RESP", "Records", "Simulation", "Statistics", "Systems", "Tier", "Torture", "UserText",
                 "Verification", "Workload", .product(name: "Yams", package: "Yams"),

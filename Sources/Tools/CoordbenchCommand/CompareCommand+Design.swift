@@ -1,3 +1,4 @@
+import Builds
 import Harness
 import InputFiles
 import Records

@@ -1,5 +1,6 @@
 import Analysis
 import ArgumentParser
+import Builds
 import Gates
 import Harness
 import InputFiles

@@ -1,4 +1,5 @@
 import Analysis
+import Builds
 import Gates
 import Harness
 import Health

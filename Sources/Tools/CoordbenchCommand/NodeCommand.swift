@@ -1,4 +1,5 @@
 import ArgumentParser
+import Builds
 import Glibc
 import Harness
 import InputFiles

@@ -1,4 +1,5 @@
 import Analysis
+import Builds
 import Glibc
 import Harness
 import LoadGeneration

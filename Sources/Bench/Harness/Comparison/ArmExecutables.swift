@@ -1,3 +1,4 @@
+import Builds
 import Records
 
 /// The programs that the nodes of A, B and the control are started from.

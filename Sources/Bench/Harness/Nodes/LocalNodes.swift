@@ -1,3 +1,4 @@
+import Builds
 import LoadGeneration
 import LoopbackRuntime
 import Measurement

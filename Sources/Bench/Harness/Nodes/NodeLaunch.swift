@@ -1,3 +1,4 @@
+import Builds
 import LoopbackRuntime
 import ProtocolKit
 

@@ -1,3 +1,4 @@
+import Deployments
 import LoadGeneration
 
 extension ChildProgram {

@@ -1,3 +1,4 @@
+import Deployments
 import InputFiles
 
 /// The interface between a program that measures and the program whose nodes it measures, when they are two builds.

@@ -1,3 +1,4 @@
+import Deployments
 import Foundation
 import Glibc
 import LoadGeneration
