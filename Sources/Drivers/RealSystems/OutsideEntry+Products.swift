@@ -30,6 +30,15 @@ extension OutsideEntry {
         ]
     }
 
+    /// The systems whose drivers a file can name.
+    static var lenders: [any RealSystem.Type] {
+        [
+            RedisSystem.self, EtcdSystem.self, ZooKeeperSystem.self, ConsulSystem.self, PostgreSQLSystem.self,
+            RedisServerLockSystem.self, EtcdLockSystem.self, ZooKeeperLockSystem.self, ConsulLockSystem.self,
+            PostgreSQLLockSystem.self, RedisServerRedlockSystem.self, PostgreSQLTransactionSystem.self,
+        ]
+    }
+
     init<System: RealSystem>(_ system: System.Type, ignoring settings: [TrialSetting] = []) {
         let compiled = CompiledLoad(System.ProvidedService.self) { options, settings in
             let system = try System(options, for: System.descriptor)

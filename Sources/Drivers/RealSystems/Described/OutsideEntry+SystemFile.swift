@@ -9,15 +9,6 @@ import SystemFiles
 import Transactional
 
 extension OutsideEntry {
-    /// The systems whose drivers a file can name.
-    private static var lenders: [any RealSystem.Type] {
-        [
-            RedisSystem.self, EtcdSystem.self, ZooKeeperSystem.self, ConsulSystem.self, PostgreSQLSystem.self,
-            RedisServerLockSystem.self, EtcdLockSystem.self, ZooKeeperLockSystem.self, ConsulLockSystem.self,
-            PostgreSQLLockSystem.self, RedisServerRedlockSystem.self, PostgreSQLTransactionSystem.self,
-        ]
-    }
-
     /// The entry of the system that a file describes.
     @Sendable package static func described(by file: SystemFile) throws(ScenarioError) -> OutsideEntry {
         switch file.service {
