@@ -3,7 +3,7 @@ import PackageDescription
 
 // `Tests/run` sets this. It optimises the algorithms, which hinders a debugger.
 let isTestBuild = Context.environment["COORDBENCH_TEST_BUILD"] == "1"
-// `.ci/run` allows no warning. A user's newer compiler may have new ones.
+// `.ci/run` allows no warning in the sources. A user's newer compiler may have new ones.
 let isStrict = Context.environment["COORDBENCH_STRICT"] == "1"
 // `Packaging/build` keeps the compiler's checks of its own output.
 let isVerified = Context.environment["COORDBENCH_VERIFY"] == "1"
@@ -34,6 +34,7 @@ let speed = [
 /// The settings of a test target. `Tests/run` optimises some, and keeps their assertions.
 func testSettings(isOptimised: Bool) -> [SwiftSetting] {
     guard isTestBuild else { return [] }
+    // Optimising across modules needs whole ones. So does `quick`.
     let whole = ["-whole-module-optimization", "-disable-batch-mode", "-num-threads", "2"] + quick
     let checked = ["-Osize", "-cross-module-optimization", "-assert-config", "Debug"]
     return [.unsafeFlags(whole + (isOptimised ? checked : []), .when(configuration: .debug))]
@@ -294,7 +295,7 @@ let package = Package(
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ], path: "Sources/Tools/CoordbenchCommand", swiftSettings: untimed),
         // The runtimes are specialised for every system. There is one target per family, so that they compile in
-        // parallel with each other and with the command, which depends on no system.
+        // parallel with each other and with the command, which depends on none of them.
         .target(
             name: "ConsensusRuntimes",
             dependencies: ["Consensus", "KeyValue", "LoadGeneration", "LoopbackRuntime", "ProtocolKit"],

@@ -2,7 +2,7 @@ import Glibc
 import Testing
 
 extension Trait where Self == ConditionTrait {
-    /// Skips a test unless these programs are in `PATH`. Under `Tests/run`, which installs them, it never skips.
+    /// Skips a test unless these programs are installed. Under `Tests/run`, which installs them, it never skips.
     package static func needs(_ programs: String...) -> Self {
         let missing = Tier.isSetUp ? [] : programs.filter { !Tier.isInstalled($0) }
         return .enabled(if: missing.isEmpty, "it needs \(missing.joined(separator: ", ")); Tests/run installs that")
@@ -16,9 +16,17 @@ extension Trait where Self == ConditionTrait {
 }
 
 extension Tier {
-    /// Whether a program is in `PATH`, or at a path that begins with a slash.
+    /// Whether a program is in `PATH`, or at a path that begins with a slash. Two servers have Debian's places.
     package static func isInstalled(_ program: String) -> Bool {
-        let folders = program.hasPrefix("/") ? [""] : (variable("PATH") ?? "").split(separator: ":")
-        return folders.contains { access("\($0)/\(program)", X_OK) == 0 }
+        switch program {
+        case "zookeeper": return isInstalled("java") && access("/usr/share/java/zookeeper.jar", R_OK) == 0
+        case "postgresql":
+            let hasServer =
+                isInstalled("postgres") || (10...30).contains { isInstalled("/usr/lib/postgresql/\($0)/bin/postgres") }
+            return isInstalled("psql") && hasServer
+        default:
+            let folders = program.hasPrefix("/") ? [""] : (variable("PATH") ?? "").split(separator: ":")
+            return folders.contains { access("\($0)/\(program)", X_OK) == 0 }
+        }
     }
 }

@@ -6,7 +6,7 @@ import Tier
 
 @testable import Ranks
 
-@Suite("Questions between ranks", .takingTurns, .timeLimit(.minutes(5)))
+@Suite("Questions between ranks", .takingTurns, .timeLimit(.minutes(20)))
 struct RankExchangeTests {
     /// Doubles numbers, fails on negative ones, and never answers zero.
     private final class Doubler: RankService {

@@ -44,7 +44,7 @@ struct EmulationTests {
     }
 
     @Test(
-        "a real server's links and syncs are slow too", .needs("etcd", "psql"),
+        "a real server's links and syncs are slow too", .needs("etcd", "postgresql"),
         arguments: Tier.sample(1, of: [("etcd", 50e6), ("postgresql", 40e6), ("redis", 40e6)]))
     func real(system: String, least: Double) async throws {
         let line = "\(system) --rtt 20ms --sync-latency 20ms --clients 1 --mix put \(Self.short)"

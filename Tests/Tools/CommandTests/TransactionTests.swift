@@ -37,7 +37,8 @@ struct TransactionTests {
     }
 
     @Test(
-        "with default flags, each level shows the anomalies that Hermitage documents for PostgreSQL", .needs("psql"),
+        "with default flags, each level shows the anomalies that Hermitage documents for PostgreSQL",
+        .needs("postgresql"),
         arguments: Tier.sample(1, of: [("mvcc", "snapshot-isolation"), ("postgresql-txn", "repeatable-read")]))
     func levels(system: String, middle: String) async throws {
         let expected: [String: Set<Anomaly>] = [

@@ -3,7 +3,8 @@ import Testing
 import Tier
 
 @Suite(
-    "An application beside a load on its servers", .needs("redis-server", "etcd", "java", "psql"), .slow, .takingTurns,
+    "An application beside a load on its servers", .needs("redis-server", "etcd", "zookeeper", "postgresql"), .slow,
+    .takingTurns,
     .serialized, .timeLimit(.minutes(20)))
 struct BystanderServerTests {
     /// A server, and the application of `bystander.py` on it.

@@ -4,7 +4,7 @@ import Tier
 import Verification
 
 @Suite(
-    "Known results of real systems", .needs("redis-server", "etcd", "java"), .slow, .takingTurns, .serialized,
+    "Known results of real systems", .needs("redis-server", "etcd", "zookeeper"), .slow, .takingTurns, .serialized,
     .timeLimit(.minutes(20)))
 struct KnownResultTests {
     /// A reader and a writer are cut off with a follower, while two other clients go on.

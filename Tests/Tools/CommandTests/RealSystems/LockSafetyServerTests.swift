@@ -3,7 +3,7 @@ import Testing
 import Tier
 
 @Suite(
-    "The safety of real locks", .needs("redis-server", "etcd", "java", "psql"), .slow, .takingTurns,
+    "The safety of real locks", .needs("redis-server", "etcd", "zookeeper", "postgresql"), .slow, .takingTurns,
     .timeLimit(.minutes(20)))
 struct LockSafetyServerTests {
     private func cells(of lock: String, in output: String) -> [String] {

@@ -2,7 +2,8 @@ import Testing
 import Tier
 
 @Suite(
-    "Logins at real servers", .needs("redis-server", "java"), .slow, .takingTurns, .serialized, .timeLimit(.minutes(10))
+    "Logins at real servers", .needs("redis-server", "zookeeper"), .slow, .takingTurns, .serialized,
+    .timeLimit(.minutes(10))
 )
 struct LoginServerTests {
     private static let load = "--clients 1 --key-count 4 --requests 100 --duration 5m --warm-up 0s --timeout 1m"

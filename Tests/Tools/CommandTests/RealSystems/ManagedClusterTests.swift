@@ -5,7 +5,7 @@ import Testing
 import Tier
 
 @Suite(
-    "Managed clusters of real systems", .needs("redis-server", "etcd", "java", "psql"), .slow, .takingTurns,
+    "Managed clusters of real systems", .needs("redis-server", "etcd", "zookeeper", "postgresql"), .slow, .takingTurns,
     .serialized, .timeLimit(.minutes(20)))
 struct ManagedClusterTests {
     private static let light = "--clients 4 --think 5ms --key-count 4 --warm-up 0s"

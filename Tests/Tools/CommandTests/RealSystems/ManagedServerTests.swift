@@ -5,7 +5,8 @@ import Testing
 import Tier
 
 @Suite(
-    "Access, logs and disks of the servers that a trial starts", .needs("redis-server", "etcd", "java", "psql"), .slow,
+    "Access, logs and disks of the servers that a trial starts",
+    .needs("redis-server", "etcd", "zookeeper", "postgresql"), .slow,
     .takingTurns, .serialized, .timeLimit(.minutes(20)))
 struct ManagedServerTests {
     private static let light = "--clients 2 --think 5ms --key-count 4 --warm-up 0s"

@@ -3,7 +3,7 @@ import Records
 import Testing
 import Tier
 
-@Suite("PostgreSQL as people run it", .needs("psql"), .slow, .takingTurns, .serialized, .timeLimit(.minutes(20)))
+@Suite("PostgreSQL as people run it", .needs("postgresql"), .slow, .takingTurns, .serialized, .timeLimit(.minutes(20)))
 struct PostgreSQLServerTests {
     /// A number of operations in place of a duration gives the same evidence on a busy machine.
     private static let load = "--clients 4 --key-count 8 --requests 200 --duration 120s --warm-up 0s --timeout 20s"

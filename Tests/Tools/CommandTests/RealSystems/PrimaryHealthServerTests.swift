@@ -3,7 +3,7 @@ import Testing
 import Tier
 
 @Suite(
-    "doctor on Redis and PostgreSQL", .needs("redis-server", "psql"), .slow, .takingTurns, .serialized,
+    "doctor on Redis and PostgreSQL", .needs("redis-server", "postgresql"), .slow, .takingTurns, .serialized,
     .timeLimit(.minutes(20)))
 struct PrimaryHealthServerTests {
     @Test(

@@ -3,7 +3,7 @@ import Testing
 import Tier
 
 @Suite(
-    "doctor on etcd, ZooKeeper and Consul", .needs("etcd", "java"), .slow, .takingTurns, .serialized,
+    "doctor on etcd, ZooKeeper and Consul", .needs("etcd", "zookeeper"), .slow, .takingTurns, .serialized,
     .timeLimit(.minutes(20)))
 struct QuorumHealthServerTests {
     /// The long timeouts keep a member that is cut off a follower.

@@ -4,7 +4,8 @@ import Testing
 import Tier
 
 @Suite(
-    "Real systems that run already", .needs("redis-server", "etcd", "java", "psql"), .slow, .takingTurns, .serialized,
+    "Real systems that run already", .needs("redis-server", "etcd", "zookeeper", "postgresql"), .slow, .takingTurns,
+    .serialized,
     .timeLimit(.minutes(20)))
 struct RunningServerTests {
     private static let light = "--clients 4 --think 5ms --warm-up 0s --timeout 20s"
