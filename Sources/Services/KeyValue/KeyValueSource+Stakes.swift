@@ -27,8 +27,19 @@ extension LeanSource: WriteStakingSource {
 }
 
 extension KeyValueSource: RewritingSource {
-    package static func rewrites(options: WorkloadOptions) -> [KeyValueCommand] {
-        let kinds = options.mix.kinds
-        return kinds.contains("put") || kinds.contains("cas") ? firstWrites(options: options) : []
+    private static let mostRewrites = 1_000
+    /// Above the samples of staked writes.
+    private static let firstRewriteSample = 1_000_000
+
+    package static func readsBack(options: WorkloadOptions) -> [KeyValueCommand] {
+        guard options.mix.kinds.contains("put") || options.mix.kinds.contains("cas") else { return [] }
+        return (0..<min(options.keyCount, mostRewrites)).map {
+            .get(key: KeyValueNaming.key(.register, $0, prefix: options.prefixBytes))
+        }
+    }
+
+    package static func rewrite(at place: Int, serial: Int, users: Int, options: WorkloadOptions) -> KeyValueCommand {
+        let key = KeyValueNaming.key(.register, place, prefix: options.prefixBytes)
+        return .put(key: key, value: LoadValues(options, users: users).sample(firstRewriteSample + serial))
     }
 }

@@ -155,16 +155,10 @@ public struct KeyValueSource: OperationSource {
     /// Registers that will be read are loaded first (at most the first 1,000).
     public static func prologue(options: WorkloadOptions) -> [KeyValueCommand] {
         let source = KeyValueSource(user: loader, users: loader + 1, options: options.spreadEvenly)
-        return source.layout.kinds.contains(.get) ? firstWrites(options: options) : []
-    }
-
-    /// A write to each of the first registers; empty if the load has none.
-    static func firstWrites(options: WorkloadOptions) -> [KeyValueCommand] {
-        var source = KeyValueSource(user: loader, users: loader + 1, options: options.spreadEvenly)
-        let layout = source.layout
-        guard layout.spaces.contains(.register) else { return [] }
+        guard source.layout.kinds.contains(.get), source.layout.spaces.contains(.register) else { return [] }
+        var loading = source
         return (0..<min(options.keyCount, visitedKeys)).map {
-            .put(key: layout.registers[$0], value: layout.value(source.freshIdentity()))
+            .put(key: source.layout.registers[$0], value: source.layout.value(loading.freshIdentity()))
         }
     }
 

@@ -140,20 +140,36 @@ public struct TransactionSource: OperationSource {
 
 extension TransactionSource: RewritingSource {
     private static let mostRewrites = 1_000
-    /// The highest number that a written value has room for, which no user of a load has.
-    private static let rewritingUser = 1 << 18 - 1
 
-    package static func rewrites(options: WorkloadOptions) -> [TransactionPlan] {
+    package static func readsBack(options: WorkloadOptions) -> [TransactionPlan] {
+        rewrittenKeys(options).flatMap { space, keys in
+            // An audit reads a whole branch.
+            let unit = Int64(space == .account ? TransactionService.partitions : 1)
+            return keys.flatMap { scans(of: Array($0 / unit * unit..<$0 / unit * unit + unit), in: space) }
+        }
+    }
+
+    package static func rewrite(at place: Int, serial: Int, users: Int, options: WorkloadOptions) -> TransactionPlan {
+        var place = place
+        for (space, keys) in rewrittenKeys(options) {
+            guard place < keys.count else {
+                place -= keys.count
+                continue
+            }
+            var plan = rewrite(of: keys.lowerBound + Int64(place), in: space)
+            plan.origin = (users, serial)
+            return plan
+        }
+        preconditionFailure("each place has its read")
+    }
+
+    private static func rewrittenKeys(_ options: WorkloadOptions) -> [(KeySpace, Range<Int64>)] {
         let kinds = options.mix.kinds.compactMap(TransactionKind.init)
         let readsOnly = (options.transaction ?? TransactionShape()).readPercent == 100
         let writing = kinds.filter { $0 == .bank || $0 == .writeSkew || ($0 != .bankAudit && !readsOnly) }
-        return KeySpace.allCases.filter(writing.map(KeySpace.init).contains).flatMap { space in
+        return KeySpace.allCases.filter(writing.map(KeySpace.init).contains).map { space in
             let first = space.firstKey(in: options)
-            return (0..<min(mostRewrites, space.count(in: options))).map { index in
-                var plan = rewrite(of: first + Int64(index), in: space)
-                plan.origin = (rewritingUser, index)
-                return plan
-            }
+            return (space, first..<first + Int64(min(mostRewrites, space.count(in: options))))
         }
     }
 

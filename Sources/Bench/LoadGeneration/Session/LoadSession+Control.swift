@@ -80,24 +80,28 @@ extension LoadSession {
         }
     }
 
-    /// Writes each key of a user's own system once more after faults, or takes each lock, and then ends the load.
+    /// Writes and reads each key of a user's own system once more after faults, or takes each lock. Then it ends the load.
     ///
-    /// A slow load tries a key too rarely to show that it has stayed read-only.
+    /// A slow load tries a key too rarely to show that it refuses or drops writes.
     func rewriteKeys(at now: UInt64) {
-        guard phase == .epilogue, plan.isUsersOwn, insistsOnReads, !scripts.lacksAnswers, !isInterrupted else {
-            return end(now)
-        }
+        guard phase == .epilogue, plan.isUsersOwn, insistsOnReads, !scripts.lacksAnswers, !isInterrupted, !hasRewritten
+        else { return end(now) }
+        hasRewritten = true
         if let visits = service.makeLockVisits() {
-            return visits.run(at: now) { [unowned self] areGranted in
-                guard phase == .epilogue else { return }
-                lacksGrants = !areGranted
-                end(MonotonicClock.now())
-            }
+            return visits.run(at: now) { [unowned self] in endRewriting(hasFailed: !$0) }
         }
-        // A read that is answered later must not see these writes, which the history lacks.
-        service.giveUpOperations(at: now, in: self)
-        isRewriting = true
-        read(service.prepare(.rewrites), retrying: true) { [unowned self] in end(MonotonicClock.now()) }
+        let count = service.prepare(.rewrites)
+        guard count > 0 else { return end(now) }
+        read(count, retrying: true) { [unowned self] in
+            guard phase == .epilogue, !scripts.lacksAnswers else { return endRewriting(hasFailed: true) }
+            read(service.prepare(.readsBack), retrying: true) { [unowned self] in awaitConvergence() }
+        }
+    }
+
+    private func endRewriting(hasFailed: Bool) {
+        guard phase == .epilogue else { return }
+        lacksRewrites = hasFailed
+        end(MonotonicClock.now())
     }
 
     /// - Parameter retrying: whether a second pass tries the failed reads again.

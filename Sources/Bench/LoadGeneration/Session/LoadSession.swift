@@ -42,10 +42,9 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
     var hasFinalReads = false
     /// How the replicas of an eventually consistent store differed from its writes at the last look.
     var divergence: String?
-    /// Whether the history is complete, and the latest script is that of ``ScriptRunner/Part/rewrites``.
-    var isRewriting = false
-    /// Whether ``LockVisits`` didn't get a lock.
-    var lacksGrants = false
+    /// Whether each key or lock has been tried once more after the faults, and whether one of them stayed stuck.
+    var hasRewritten = false
+    var lacksRewrites = false
     /// Whether the verdict depends on the reads after the load, so that all are sent, and those that fail tried again.
     var insistsOnReads = false
     var failure: TrialError?

@@ -115,8 +115,8 @@ extension LoadSession {
             ended: recorder.kinds.reduce(0) { $0 + ($1.isFollowUp ? 0 : $1.completedInWindow) },
             issued: load.issued, mayHaveWritten: load.mayHaveWritten, serverErrors: serverErrors,
             unusedServers: driver.unusedServers, pausedHolder: pausedHolder,
-            lacksFinalState: phase == .ended && (lacksFinalReads || (scripts.lacksAnswers && !isRewriting)),
-            hasFinalReads: hasFinalReads, lacksRewrites: lacksGrants || (isRewriting && scripts.lacksAnswers),
+            lacksFinalState: phase == .ended && (lacksFinalReads || (scripts.lacksAnswers && !lacksRewrites)),
+            hasFinalReads: hasFinalReads, lacksRewrites: lacksRewrites,
             malformedAnswers: malformedAnswers + driver.errors.unreadAnswers,
             knowsWrites: service.knowsWrites, isStaking: stakes?.isPlacing(at: MonotonicClock.now()) == true,
             heldAcross: stakes?.heldAcross, divergence: divergence, overtime: recorder.overtime ?? [:])

@@ -14,8 +14,10 @@ final class ScriptRunner {
         case finalReads
         /// The judge sees the final state.
         case epilogue
-        /// Each key is written once more after faults. No judge sees that.
+        /// Each key is written once more after faults.
         case rewrites
+        /// The same clients read those keys.
+        case readsBack
     }
 
     private enum Effort { case once, mustSucceed, insisting }

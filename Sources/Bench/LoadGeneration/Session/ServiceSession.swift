@@ -61,6 +61,8 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     private var unrecorded: ContiguousArray<Ended> = []
     private var droppedSource: ProvidedService.Source?
     private var scripted: [Operation] = []
+    /// Whether each attempt of the script is a new write, to the key of the read at its place.
+    private var isRewriting = false
     var firstScriptClient = 0
     private let promise: any ServicePromise
     /// Nil unless this generator puts the promise at stake in faults.
@@ -224,7 +226,6 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         }
         if session.phase == .prologue, !ending.hasFailed { session.load.mayHaveWritten = true }
         session.scripts.ended(id, ending, at: now) { place, sent in
-            guard !session.isRewriting else { return }
             let note = ProvidedService.note(of: scripted[place])
             recordBesideLoad(client: client(ofScripted: place), note, completion, sent: sent, now, in: session)
         }
@@ -248,13 +249,14 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
 
     func prepare(_ part: ScriptRunner.Part) -> Int {
         let staked = stakedWrites?.placed ?? []
+        isRewriting = part == .rewrites
         scripted =
             switch part {
             case .prologue: staked.map { $0.write } + ProvidedService.Source.prologue(options: plan.workload)
             case .pins: ProvidedService.Source.pins(options: plan.workload)
             case .finalReads: ProvidedService.Source.finalReads(of: places.lazy.map { self.work[Int($0)].source })
             case .epilogue: staked.map { $0.read } + ProvidedService.Source.epilogue(options: plan.workload)
-            case .rewrites: side?.rewrites ?? []
+            case .rewrites, .readsBack: side?.readsBack ?? []
             }
         return scripted.count
     }
@@ -262,6 +264,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     func makeLockVisits() -> LockVisits? { side?.makeLockVisits() }
 
     func sendScripted(_ place: Int, _ id: OperationID, at now: UInt64) {
+        if isRewriting, let side { scripted[place] = side.rewrite(at: place) }
         invoke(client(ofScripted: place), id, scripted[place], now)
     }
 

@@ -21,6 +21,7 @@ final class SideRequests<ProvidedService: Service> {
     private var nextID: UInt64 = 1 << 39
     private var isClosed = false
     private var nextLock: UInt16 = 0
+    private var rewrites = 0
     var underWay: [UInt64: Request] = [:]
 
     init(of session: LoadSession, invoke: @escaping (Int, OperationID, Operation, UInt64) -> Void) {
@@ -67,10 +68,21 @@ final class SideRequests<ProvidedService: Service> {
         return StakedLocks(plan, requests, rivals: rivals)
     }
 
-    /// The writes that show after faults that no key has stayed read-only.
-    var rewrites: [Operation] {
+    /// The reads of the keys that get one more write after faults.
+    var readsBack: [Operation] {
         guard let source = ProvidedService.Source.self as? any RewritingSource.Type else { return [] }
-        return source.rewrites(options: session.plan.workload).compactMap { $0 as? Operation }
+        return source.readsBack(options: session.plan.workload).compactMap { $0 as? Operation }
+    }
+
+    /// A write of a new value to the key of one of those reads.
+    func rewrite(at place: Int) -> Operation {
+        let plan = session.plan
+        rewrites += 1
+        let source = ProvidedService.Source.self as? any RewritingSource.Type
+        let write = source?.rewrite(
+            at: place, serial: rewrites, users: plan.clients * plan.inFlight, options: plan.workload)
+        guard let write = write as? Operation else { preconditionFailure("the source has named the reads") }
+        return write
     }
 
     /// Nil if the service has no locks.

@@ -23,6 +23,13 @@ package protocol LockStakingSource: OperationSource {
 
 /// The source of a load that can write each of its keys once more after faults.
 package protocol RewritingSource: OperationSource {
-    /// A write to each of the first 1,000 keys; empty if the load writes none.
-    static func rewrites(options: WorkloadOptions) -> [Operation]
+    /// A read of each of the first 1,000 keys; empty if the load writes none.
+    static func readsBack(options: WorkloadOptions) -> [Operation]
+
+    /// A write to the key at a place among those.
+    ///
+    /// - Parameters:
+    ///   - serial: differs from call to call, and makes the value unique.
+    ///   - users: the number of the load's users.
+    static func rewrite(at place: Int, serial: Int, users: Int, options: WorkloadOptions) -> Operation
 }

@@ -23,7 +23,14 @@ struct StuckKeyTests {
         #expect(run.records.first?.verdict.reason?.contains(reason) == true, "\(run.result.testDescription)")
     }
 
-    @Test("the same server without it is correct", arguments: Tier.sample(1, of: services.map(\.0)))
+    @Test(
+        "a key that drops its writes is a violation", arguments: Tier.sample(1, of: ["key-value", "txn-rw-register"]))
+    func deaf(service: String) async throws {
+        let run = try await run(service, lie: "deaf")
+        #expect(run.records.first?.verdict.isViolated == true, "\(run.result.testDescription)")
+    }
+
+    @Test("the same server without it is correct", arguments: Tier.sample(1, of: services.map(\.0) + ["key-value"]))
     func honest(service: String) async throws {
         let run = try await run(service, lie: "none")
         #expect(run.records.first?.verdict.isCorrect == true, "\(run.result.testDescription)")

@@ -27,14 +27,14 @@ if LIE in ("blind", "no-return"):
     is_blind = os.path.exists(os.environ["DATA"] + "/started")
     open(os.environ["DATA"] + "/started", "w").close()
 
-# This lie begins after a pause. It refuses the first lock or key of the load, and no other.
+# Two lies begin after a pause. They refuse or drop the writes of one lock or key of the load.
 was_paused = threading.Event()
 signal.signal(signal.SIGCONT, lambda *_: was_paused.set())
 first_names = []
 
 
-def is_stuck(name):
-    if LIE != "stuck" or re.search(r"p\d+$", str(name)):
+def is_stuck(name, lie="stuck"):
+    if lie != LIE or re.search(r"p\d+$", str(name)):
         return False
     if not first_names:
         first_names.append(name)
@@ -70,7 +70,7 @@ def serve_store(kind, key, request):
         if values.get(key) != request["from"] and not lies("blind-cas", key):
             return error(20 if lies("absent-cas", key) else 22)
     value = request["to" if kind == "cas" else "value"]
-    if key in values and lies("lost-write", key):
+    if (str(key).endswith("k7") and is_stuck(key, "deaf")) or (key in values and lies("lost-write", key)):
         return {}
     is_denied = key in values and lies("denied-write", key)
     if str(key).endswith("k99") and lies("slow-loss", key):
@@ -98,6 +98,8 @@ def serve_transaction(steps):
         return error(30)
     if any(action != "r" and key >> 28 & 3 != 3 and is_stuck(key) for action, key, _ in steps):
         return error(30)
+    if len(steps) > 1 and steps[1][0] == "w" and steps[1][1] >> 28 & 3 != 3 and is_stuck(steps[1][1], "deaf"):
+        return {"txn": [["r", key, lists.get(key)] if action == "r" else [action, key, v] for action, key, v in steps]}
     for step in steps:
         action, key, value = step
         is_load = key >> 28 & 3 != 3
