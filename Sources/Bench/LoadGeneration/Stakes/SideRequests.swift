@@ -91,9 +91,9 @@ final class SideRequests<ProvidedService: Service> {
         guard let source = ProvidedService.Source.self as? any LockStakingSource.Type else { return nil }
         let plan = session.plan
         return LockVisits(plan, setAlarm: { [self] in session.loop.alarms.set(at: $0, $1) }) {
-            [self] lock, client, then in
+            [self] lock, user, client, then in
             let makeSource = { source.init(loadLock: lock, user: $0, options: plan.workload) }
-            acquire(from: makeSource, user: StakedLock.users, client: client, then: then)
+            acquire(from: makeSource, user: StakedLock.users + user, client: client, then: then)
         }
     }
 
