@@ -64,7 +64,7 @@ final class SideRequests<ProvidedService: Service> {
             setAlarm: { [self] in session.loop.alarms.set(at: $0, $1) })
         // A rival that waits through a fault would cost the clients of a built-in system their connections.
         let mayHaveSplitBrain = plan.isUsersOwn && plan.nodes > 1
-        let rivals = mayHaveSplitBrain ? min(plan.nodes, session.share.clients.count) : 0
+        let rivals = mayHaveSplitBrain ? StakedLocks.rivals(in: plan, among: session.share.clients.count) : []
         return StakedLocks(plan, requests, rivals: rivals)
     }
 

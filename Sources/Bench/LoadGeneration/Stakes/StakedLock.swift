@@ -5,7 +5,7 @@ import ProtocolKit
 /// A lock that is lost stays lost, so the rival asks late: after the load, or before the lease ends. It first takes a
 /// free lock. That shows that the servers grant locks again, so that its wait for the held one means something.
 ///
-/// A node that is cut off may grant the lock only while the fault lasts. So further rivals can ask during the fault.
+/// Only one node may grant the lock, and only for a while. So further rivals can ask from the fault on.
 final class StakedLock {
     /// Releases a lock, and calls back when that request has ended.
     typealias Release = (_ then: @escaping (_ now: UInt64) -> Void) -> Void
@@ -50,8 +50,7 @@ final class StakedLock {
     private var isHandingOver = false
     private var faults: [(number: Int, time: UInt64)] = []
     private var tested: [Int] = []
-    /// The number of rivals that should ask now, during a fault, and the clients of those that still do.
-    private var wantedRivals = 0
+    /// The clients of the rivals that ask again and again.
     private var askingClients: Set<Int> = []
 
     init(slot: Int, lease: UInt64, timeout: UInt64, _ requests: Requests, at now: UInt64) {
@@ -72,14 +71,13 @@ final class StakedLock {
 
     func note(fault: Int, at time: UInt64) { if state == .held { faults.append((fault, time)) } }
 
-    /// Lets this many clients ask for the held lock again and again, until the number is lowered.
-    func setRivals(_ count: Int) {
-        wantedRivals = count
-        for client in 0..<count where askingClients.insert(client).inserted { askDuringFault(by: client) }
+    /// Lets these clients ask for the lock again and again, for as long as it is held.
+    func addRivals(_ clients: [Int]) {
+        for client in clients where askingClients.insert(client).inserted { askDuringFault(by: client) }
     }
 
     private func askDuringFault(by client: Int) {
-        guard state == .held, client < wantedRivals else {
+        guard state == .held || state == .challenged else {
             askingClients.remove(client)
             return
         }

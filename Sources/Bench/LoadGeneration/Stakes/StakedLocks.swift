@@ -13,16 +13,26 @@ final class StakedLocks: Stakes {
 
     private let plan: PlannedTrial
     private let requests: StakedLock.Requests
-    /// The clients that ask for a held lock during a fault. Neighbouring clients use neighbouring nodes.
-    private let rivals: Int
+    /// The clients that ask for a held lock from a fault on. A node may grant it while it is cut off, or once it is back.
+    private let rivals: [Int]
     private var all: [StakedLock] = []
     private var comingFault: (number: Int, time: UInt64)?
     private var deadline: UInt64 = 0
 
-    init(_ plan: PlannedTrial, _ requests: StakedLock.Requests, rivals: Int = 0) {
+    init(_ plan: PlannedTrial, _ requests: StakedLock.Requests, rivals: [Int] = []) {
         self.plan = plan
         self.rivals = rivals
         self.requests = requests
+    }
+
+    /// Clients that together reach every node, on each side of every cut. Neighbouring clients use neighbouring nodes.
+    static func rivals(in plan: PlannedTrial, among clients: Int) -> [Int] {
+        let sides = plan.faults.compactMap(\.separatedClients).flatMap { side in
+            [side.filter { $0 < clients }, (0..<clients).filter { !side.contains($0) }]
+        }
+        return ([Array(0..<clients)] + sides).flatMap { side in
+            side.orderedGroups { $0 % plan.nodes }.map(\.members[0])
+        }.uniqued()
     }
 
     func place(before fault: Int, at now: UInt64) {
@@ -44,13 +54,10 @@ final class StakedLocks: Stakes {
     }
 
     func noteStrike(at now: UInt64) {
-        guard let fault = comingFault.take() else {
-            // Only a fault that threatens no lock comes unannounced, as one does that ends another.
-            for lock in all { lock.setRivals(0) }
-            return
-        }
+        // Only a fault that threatens no lock comes unannounced, as one does that ends another.
+        guard let fault = comingFault.take() else { return }
         for lock in all { lock.note(fault: fault.number, at: fault.time) }
-        all.last(where: \.isHeld)?.setRivals(rivals)
+        all.last(where: \.isHeld)?.addRivals(rivals)
     }
 
     func settle(at now: UInt64, then done: @escaping () -> Void) {

@@ -57,11 +57,13 @@ struct StakedLockTests {
         server: Server, heldAcross: Set<Int>?
     ) {
         let server = Server()
-        let stakes = StakedLocks(try RecordExamples.plan(), server.requests, rivals: rivals)
+        let stakes = StakedLocks(try RecordExamples.plan(), server.requests, rivals: Array(0..<rivals))
         stakes.place(before: 3, at: 0)
         #expect(stakes.isPlacing(at: 0))
         server.run(until: .milliseconds(2))
         #expect(!stakes.isPlacing(at: server.now))
+        stakes.noteStrike(at: 0)
+        // This one ends another fault, and must not stop the rivals.
         stakes.noteStrike(at: 0)
         fault(server)
         server.run(until: .seconds(seconds))
@@ -90,6 +92,14 @@ struct StakedLockTests {
             server.locked = table
         }
         #expect((server.overlaps > 0) == (splits && rivals > 0) && heldAcross == [3])
+    }
+
+    @Test("each side of a cut has a rival for each node that its clients begin with")
+    func sides() throws {
+        var plan = try RecordExamples.plan()
+        plan.nodes = 3
+        plan.faults = [try TimedFault(parsing: "1s partition 2,c0,c5|rest")]
+        #expect(StakedLocks.rivals(in: plan, among: 16).sorted() == [0, 1, 2, 3, 5])
     }
 
     @Test("a lease that ends during a later fault hasn't tested the earlier one")
