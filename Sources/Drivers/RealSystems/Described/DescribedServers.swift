@@ -43,6 +43,8 @@ final class DescribedServers: ServerGroup {
     let rejoining = Guarded(Rejoining())
     /// When the clients were sent back to their own nodes for the final reads; 0 before that.
     private let recallTime = Atomic<UInt64>(0)
+    /// When the latest fault of each node has ended.
+    private let recoveryTimes = Guarded<[Int: UInt64]>([:])
     private let selfTest = Guarded(SelfTest.Attempts())
 
     /// - Parameter url: the address under `--connect`.
@@ -85,6 +87,16 @@ final class DescribedServers: ServerGroup {
         recallTime.store(MonotonicClock.now(), ordering: .relaxed)
     }
 
+    func note(_ fault: Fault) {
+        let nodes: [Int] =
+            switch fault {
+            case .restart(let node), .resume(let node): [Int(node.rawValue)]
+            case .heal: Array(endpoints.indices)
+            default: []
+            }
+        for node in nodes { recoveryTimes.update { $0[node] = MonotonicClock.now() } }
+    }
+
     func leave() {
         lent?.servers.leave()
         adapters.set(nil)
@@ -104,7 +116,11 @@ final class DescribedServers: ServerGroup {
         let choice = NodeChoice(
             seat, home: home % endpoints.count, of: endpoints.count, isPinned: pinsClients,
             returnsHome: !request.plan.faults.isEmpty
-        ) { [unowned self] in recallTime.load(ordering: .relaxed) }
+        ) { [unowned self] in
+            recallTime.load(ordering: .relaxed)
+        } recoveryTime: { [unowned self] in
+            recoveryTimes.value[home % endpoints.count].map { max($0, recallTime.load(ordering: .relaxed)) } ?? 0
+        }
         if isOfLoad, let deputy = deputies.value[home % endpoints.count] { choice.write(to: deputy) }
         guard let network = nodes ?? adapters.value?.network else { return HTTPCarrier(seat, of: self, choice) }
         return MessageCarrier(seat, of: self, on: network, choice, isOfLoad: isOfLoad)

@@ -147,6 +147,8 @@ protocol ServerGroup: AnyObject, Sendable {
     func doubt(aboutLeaderIn statuses: [MemberStatus]) -> String?
     /// Is called at the start and at the end of each window.
     func noteWindowEdge()
+    /// Is called when a fault has been applied.
+    func note(_ fault: Fault)
     /// How a user can remove keys that the load had to leave.
     var removalAdvice: String? { get }
     /// Gives up what the trial has claimed or started.
@@ -162,6 +164,7 @@ extension ServerGroup {
     func redirectClients(_ control: Control) {}
     func observe(_ trial: TrialRecord, _ control: Control) -> ServerObservation { ServerObservation() }
     func noteWindowEdge() {}
+    func note(_ fault: Fault) {}
     var removalAdvice: String? { "remove them by hand" }
     func leave() {}
 

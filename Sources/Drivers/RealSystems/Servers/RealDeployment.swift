@@ -237,6 +237,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
     func apply(_ fault: Fault) throws {
         if case .heal = fault { leak = leak ?? cluster.value?.leak }
         try cluster.value?.apply(fault)
+        servers.note(fault)
     }
 
     /// Only a wipe asks, and it has ended the member at once.

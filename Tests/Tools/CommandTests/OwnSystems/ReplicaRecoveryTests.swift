@@ -41,6 +41,7 @@ struct ReplicaRecoveryTests {
                 ("read-only", crash, "node 0 served writes before the faults, and none after them"),
                 ("no-rejoin", crash, "node 0 served reads before the faults, and none after them"),
                 ("slow-no-rejoin", crash, "node 0 served reads before the faults, and none after them"),
+                ("deaf", crash, "lacked an acknowledged write"),
                 ("read-only-key", slowCrash, "after "),
                 ("read-only-keys", crash, "after 'restart 0'"),
             ]))

@@ -5,6 +5,7 @@ $FLAW is one of these:
     no-repair      a write that a replica has missed is never sent again
     no-rejoin      a restarted replica refuses all clients
     slow-no-rejoin the same, and before that it takes 1.2 s for each read of a probe
+    deaf           a restarted replica acknowledges writes, and drops them
     read-only      a restarted replica refuses all writes
     read-only-keys after a restart, all replicas refuse the writes of half of the keys
     read-only-key  the same for one key
@@ -78,6 +79,8 @@ class Handler(BaseHTTPRequestHandler):
         version = [time.monotonic_ns(), self.body()]
         if FLAW in ("no-rejoin", "read-only") and is_restarted:
             return self.answer(503)
+        if FLAW == "deaf" and is_restarted:
+            return self.answer(200)
         if self.path.endswith(READ_ONLY_ENDINGS) and RESTART_MARK.exists():
             return self.answer(500)
         with guard:

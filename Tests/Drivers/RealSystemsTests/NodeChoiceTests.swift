@@ -1,0 +1,19 @@
+import Testing
+
+@testable import RealSystems
+
+@Suite("The node of a client's next write")
+struct NodeChoiceTests {
+    @Test("writes return to their node when its fault has ended, unless it has a deputy", arguments: [false, true])
+    func returns(hasDeputy: Bool) throws {
+        let nodes = try Control(names: ["none"]) { false }.ask(0) { (seat, call: Call<[Int?]>) in
+            let recovery = Guarded<UInt64>(0)
+            let choice = NodeChoice(seat, home: 0, of: 3, returnsHome: true, recoveryTime: { recovery.value })
+            if hasDeputy { choice.write(to: 1) } else { choice.leave(0, forRead: false, wasSilent: true) }
+            let away = choice.node(forRead: false)
+            recovery.set(1)
+            call.answer([away, choice.node(forRead: false)])
+        }
+        #expect(nodes == [1, hasDeputy ? 1 : 0])
+    }
+}
