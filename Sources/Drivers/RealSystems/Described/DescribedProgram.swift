@@ -120,6 +120,8 @@ extension RealSystem {
                 preconditionFailure("the driver was chosen by the file's service")
             }
             var settings = DriverSettings(loop: seat.hub.loop, addresses: servers.endpoints.map(\.address))
+            // A client that tries until its timeout would hold up each look at a node that lacks the key.
+            settings.timeoutNanoseconds = .milliseconds(300)
             settings.keyPrefix = request.plan.workload.keyPrefix
             makeClients([seat], of: servers, settings)[0](operation, Call(passingSuccessTo: call))
         }

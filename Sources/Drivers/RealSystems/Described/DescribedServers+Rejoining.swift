@@ -47,11 +47,8 @@ extension DescribedServers {
         for probe in probes {
             let asked = endpoints.indices.filter { probe != .write || deputies.value[$0] == nil }
             let patience = Patience(nanoseconds: .seconds(1), isCancelled: control.isCancelled)
-            var serving = nodes(serving: probe, among: asked, control)
-            while serving.count < asked.count, !patience.isOver {
-                Pause.milliseconds(50)
-                serving = nodes(serving: probe, among: asked, control)
-            }
+            let failing = nodes(failing: probe, among: asked, sparing: 0, patience, control)
+            let serving = asked.filter { !failing.contains($0) }
             rejoining.update { $0.servedBefore.append((probe, serving)) }
         }
     }
@@ -60,38 +57,50 @@ extension DescribedServers {
     func awaitNodes(_ control: Control) {
         let patience = Patience(nanoseconds: system.file.startNanoseconds, isCancelled: control.isCancelled)
         for (probe, before) in rejoining.value.servedBefore where before.count > 1 {
-            var failing = Array(endpoints.indices)
-            var areEnough: Bool { endpoints.count - failing.count >= before.count }
-            while true {
-                let serving = nodes(serving: probe, among: failing, control)
-                failing.removeAll(where: serving.contains)
-                if areEnough || patience.isOver || (try? check()) == nil { break }
-                Pause.milliseconds(50)
+            let spared = endpoints.count - before.count
+            let failing = nodes(failing: probe, among: Array(endpoints.indices), sparing: spared, patience, control)
+            guard failing.count > spared, !control.isCancelled(), let node = before.first(where: failing.contains)
+            else {
+                continue
             }
-            guard !areEnough, !control.isCancelled(), let node = before.first(where: failing.contains) else { continue }
             let absence = "node \(node) served \(probe.rawValue) before the faults, and none after them"
             return rejoining.update { $0.absence = absence }
         }
     }
 
+    /// Asks nodes again and again until at most `spared` of them have never served a request.
+    private func nodes(
+        failing probe: Probe, among asked: [Int], sparing spared: Int, _ patience: Patience, _ control: Control
+    ) -> [Int] {
+        var failing = asked
+        while true {
+            let serving = nodes(serving: probe, among: failing, control)
+            failing.removeAll(where: serving.contains)
+            if failing.count <= spared || patience.isOver || (try? check()) == nil { return failing }
+            Pause.milliseconds(20)
+        }
+    }
+
     /// Asks each node once. A node may take as long as the load would wait, so that a slow one isn't left out.
     private func nodes(serving probe: Probe, among nodes: [Int], _ control: Control) -> [Int] {
-        // Each look has another key, since one key may lie in a shard that is down.
+        // Each look has another key, since a node may serve only some.
         let key = Int.random(in: 50..<100)
         let limit = min(max(request.plan.timeoutNanoseconds, .seconds(3)), .seconds(10))
         let outcomes = control.askEach(nodes, within: limit) { [self] (node, seat, call: Call<Bool>) in
             if let lent { return send(probe, key: key, to: node, of: lent, seat, call) }
-            carrier(for: seat, home: node, isOfLoad: false).send(request(for: probe, key: key), call) {
-                call.answer(Self.isServed(probe, by: $0))
-            }
+            send(probe, key: key, through: carrier(for: seat, home: node, isOfLoad: false), call)
         }
         return zip(nodes, outcomes).filter { (try? $1.get()) == true }.map(\.0)
     }
 
-    /// A missing key and a busy lock are answers too, but an aborted write isn't.
-    private static func isServed(_ probe: Probe, by reply: Reply) -> Bool {
-        if case .done = reply { return true }
-        return probe != .write
+    /// A missing key is an answer too, but an aborted write or a busy lock isn't.
+    private func send(_ probe: Probe, key: Int, through carrier: any Carrier, _ call: Call<Bool>) {
+        let request = request(for: probe, key: key)
+        carrier.send(request, call) { reply in
+            guard case .done(let token) = reply else { return call.answer(probe == .read) }
+            guard probe == .acquire else { return call.answer(true) }
+            carrier.send(CarriedLocks.release(of: request, token: token), call) { _ in call.answer(true) }
+        }
     }
 
     /// Uses a client of the built-in driver that can reach only one node.
@@ -99,7 +108,12 @@ extension DescribedServers {
         let name = Bytes((request.plan.workload.keyPrefix ?? "") + "p\(key)")
         seat.cut(from: endpoints.indices.filter { $0 != node })
         switch probe {
-        case .status: lent.servers.status(of: node, seat, Call(passingSuccessTo: call))
+        case .status:
+            // A driver may answer for a node that is down, but not with its version.
+            let status = Call<MemberStatus>(seat.hub, started: call.started) {
+                call.answer((try? $0.get())?.version != nil)
+            }
+            lent.servers.status(of: node, seat, status)
         case .read: lent.perform(KeyValueCommand.get(key: name), seat, call)
         case .write: lent.perform(KeyValueCommand.put(key: name, value: values.sample(1)), seat, call)
         case .acquire:
@@ -121,7 +135,8 @@ extension DescribedServers {
                 action: system.file.service == .lists ? .append : .write, key: key, element: 1)
             return CarriedTransactions.request([probe == .read ? .init(action: .read, key: key) : write])
         case .lock:
-            var request = Request(.acquire, name)
+            // No other request has this lock, so it must be granted.
+            var request = Request(.acquire, Bytes("p\(Int.random(in: 1_000..<1_000_000_000))"))
             request.owner = "test-0"
             request.leaseMilliseconds = 1_000
             return request
