@@ -293,7 +293,7 @@ let package = Package(
             name: "ReportingTests", dependencies: ["Analysis", "Harness", "Measurement", "ProtocolKit", "Records", "Reporting", "Statistics", "Systems", "Tier", "UserText", "Verification", "Workload"], path: "Tests/Bench/ReportingTests",
             exclude: ["Golden"], swiftSettings: tests),
         .testTarget(
-            name: "RealSystemsTests", dependencies: ["ByteCoding", "Harness", "InputFiles", "KeyValue", "LoopbackRuntime", "ProtocolKit", "RealSystems", "SystemFiles", "Workload"], path: "Tests/Drivers/RealSystemsTests", swiftSettings: tests),
+            name: "RealSystemsTests", dependencies: ["ByteCoding", "Harness", "InputFiles", "KeyValue", "LoopbackRuntime", "ProtocolKit", "RealSystems", "SystemFiles", "Transactional", "Workload"], path: "Tests/Drivers/RealSystemsTests", swiftSettings: tests),
         .testTarget(
             name: "FuzzTargetsTests", dependencies: ["Analysis", "ByteCoding", "FuzzTargets", "Harness", "KeyValue", "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP", "Records", "Simulation", "Systems", "Workload"], path: "Tests/Tools/FuzzTargetsTests",
             exclude: ["Corpus"], swiftSettings: tests),

@@ -14,6 +14,8 @@ protocol RealSystem: SystemOptions {
     /// The kinds of operation that its clients carry; by default all of the service's.
     static var operationKinds: [String] { get }
     static var defaultMix: String { get }
+    /// The options with which its clients ask for a promise that a system file names; by default none.
+    static func options(asking promise: String) -> VariantOptions
 
     var product: Program { get }
     var promise: ProvidedService.Promise { get }
@@ -34,6 +36,7 @@ extension RealSystem {
     static var defaultMix: String { ProvidedService.defaultMix }
     var usualMembers: Int { Self.descriptor.defaultNodes }
 
+    static func options(asking promise: String) -> VariantOptions { VariantOptions() }
     func probe(of servers: Program.Servers) -> ProvidedService.Operation? { nil }
     func connections(of plan: PlannedTrial) -> Int { plan.clients }
     func ownObjection(to plan: PlannedTrial) -> String? { nil }

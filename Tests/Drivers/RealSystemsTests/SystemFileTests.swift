@@ -3,6 +3,7 @@ import Harness
 import InputFiles
 import SystemFiles
 import Testing
+import Transactional
 
 @testable import RealSystems
 
@@ -18,6 +19,19 @@ struct SystemFileTests {
 
     private func response(_ text: String, ending: HTTPResponse.Ending = .awaited) throws -> HTTPResponse? {
         try Array(text.utf8).withUnsafeBytes { try HTTPResponse.parse($0, ending: ending)?.response }
+    }
+
+    @Test(
+        "a built-in driver asks for the file's promise, unless the file names a level",
+        arguments: [
+            ("strict-serializable", "postgresql", "serializable"), ("serializable", "postgresql", "serializable"),
+            ("snapshot-isolation", "postgresql", "snapshot-isolation"),
+            ("serializable", "postgresql[level=read-committed]", "read-committed"),
+        ])
+    func level(promise: String, driver: String, asked: String) throws {
+        let text = "service: transactions\npromise: \(promise)\nclient: '\(driver)'\n"
+        let lender = try OutsideEntry.lender(of: try SystemFile.parse(text, path: "mine.yaml"), TransactionService.self)
+        #expect((lender as? PostgreSQLTransactionSystem)?.promise.level.rawValue == asked)
     }
 
     @Test(

@@ -41,7 +41,7 @@ extension OutsideEntry {
         return OutsideEntry(descriptor, isStarted: file.start != nil, load: load)
     }
 
-    private static func lender(of file: SystemFile, _ service: any Service.Type) throws(ScenarioError) -> (
+    static func lender(of file: SystemFile, _ service: any Service.Type) throws(ScenarioError) -> (
         any RealSystem
     )? {
         guard case .driver(let named, _) = file.client else { return nil }
@@ -54,7 +54,10 @@ extension OutsideEntry {
         }
         do {
             try found.descriptor.check(named.value.options)
-            return try found.init(named.value.options, for: found.descriptor)
+            var options = named.value.options
+            let asking = file.promise.map(found.options)?.values ?? []
+            options.values += asking.filter { named.value.options[$0.name] == nil }
+            return try found.init(options, for: found.descriptor)
         } catch {
             throw ScenarioError("\(error)", at: named.place)
         }

@@ -33,6 +33,13 @@ struct PostgreSQLTransactionSystem: RealSystem {
         product = PostgreSQL(&options, schema: .lists)
     }
 
+    static func options(asking promise: String) -> VariantOptions {
+        guard let promised = IsolationLevel(rawValue: promise), promised >= .serializable else {
+            return VariantOptions()
+        }
+        return VariantOptions([("level", Level.serializable.rawValue)])
+    }
+
     var promise: IsolationPromise { IsolationPromise(IsolationLevel(rawValue: level.rawValue) ?? .snapshotIsolation) }
 
     func makeClients(_ seats: [Seat], of servers: PostgreSQLServers, _ settings: DriverSettings) -> [Client] {
