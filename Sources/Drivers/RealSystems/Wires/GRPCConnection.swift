@@ -63,6 +63,7 @@ class GRPCConnection: StreamConnection {
     /// The events from nghttp2's callbacks, during which the session mustn't be freed.
     private var events: [(stream: GRPCStream, hasEnded: Bool)] = []
     private var hasSettings = false
+    private var hasInput = false
     private var isTooLong = false
     private let fields = HeaderFields()
 
@@ -133,8 +134,12 @@ class GRPCConnection: StreamConnection {
 
     override func receive(_ input: UnsafeRawBufferPointer) throws(Failure) -> Int {
         let wasGreeted = hasSettings
-        // A server's first frame is SETTINGS, whose type is 4.
-        guard wasGreeted || input.count < 4 || input[3] == 4 else { throw .malformed("no HTTP/2") }
+        if !hasInput {
+            guard input.count >= 4 else { return 0 }
+            // A server's first frame is SETTINGS, whose type is 4.
+            guard input[3] == 4 else { throw .malformed("no HTTP/2") }
+            hasInput = true
+        }
         let count = http2.nghttp2_session_mem_recv(
             session, input.baseAddress?.assumingMemoryBound(to: UInt8.self), input.count)
         guard count >= 0 else { throw Self.failure(count) }
