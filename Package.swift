@@ -114,17 +114,25 @@ let package = Package(
         .target(name: "KeySlots", path: "Sources/Base/KeySlots", swiftSettings: timed),
         .target(name: "Variants", path: "Sources/Contract/Variants", swiftSettings: timedInRelease),
         .target(
-            name: "ProtocolKit", dependencies: ["ByteCoding", "RESP", "UserText", "Variants", "Verification", "Workload"], path: "Sources/Contract/ProtocolKit", swiftSettings: timed),
+            name: "ProtocolKit",
+            dependencies: ["ByteCoding", "RESP", "UserText", "Variants", "Verification", "Workload"],
+            path: "Sources/Contract/ProtocolKit", swiftSettings: timed),
         .target(
-            name: "KeyValue", dependencies: ["ByteCoding", "ProtocolKit", "RESP", "Verification", "Workload"], path: "Sources/Services/KeyValue", swiftSettings: timed),
+            name: "KeyValue", dependencies: ["ByteCoding", "ProtocolKit", "RESP", "Verification", "Workload"],
+            path: "Sources/Services/KeyValue", swiftSettings: timed),
         .target(
-            name: "Locking", dependencies: ["ByteCoding", "ProtocolKit", "Verification", "Workload"], path: "Sources/Services/Locking", swiftSettings: timed),
+            name: "Locking", dependencies: ["ByteCoding", "ProtocolKit", "Verification", "Workload"],
+            path: "Sources/Services/Locking", swiftSettings: timed),
         .target(
-            name: "Banking", dependencies: ["ByteCoding", "ProtocolKit", "Verification", "Workload"], path: "Sources/Services/Banking", swiftSettings: timed),
+            name: "Banking", dependencies: ["ByteCoding", "ProtocolKit", "Verification", "Workload"],
+            path: "Sources/Services/Banking", swiftSettings: timed),
         .target(
-            name: "Transactional", dependencies: ["ByteCoding", "Isolation", "ProtocolKit", "Verification", "Workload"], path: "Sources/Services/Transactional", swiftSettings: timed),
+            name: "Transactional",
+            dependencies: ["ByteCoding", "Isolation", "ProtocolKit", "Verification", "Workload"],
+            path: "Sources/Services/Transactional", swiftSettings: timed),
         .target(
-            name: "Replication", dependencies: ["ByteCoding", "ProtocolKit", "Verification", "Workload"], path: "Sources/Systems/Replication", swiftSettings: timed),
+            name: "Replication", dependencies: ["ByteCoding", "ProtocolKit", "Verification", "Workload"],
+            path: "Sources/Systems/Replication", swiftSettings: timed),
         .target(
             name: "ThreadLocks", dependencies: ["CLinux", "Variants", "Workload"], path: "Sources/Systems/ThreadLocks",
             swiftSettings: timedInRelease),
@@ -132,102 +140,219 @@ let package = Package(
             name: "Placement", dependencies: ["KeySlots", "ProtocolKit", "Workload"], path: "Sources/Systems/Placement",
             swiftSettings: timed),
         .target(
-            name: "Consensus", dependencies: ["ByteCoding", "KeyValue", "Placement", "ProtocolKit", "RESP", "Replication", "Verification", "Workload"], path: "Sources/Systems/Consensus", swiftSettings: timed),
+            name: "Consensus",
+            dependencies: [
+                "ByteCoding", "KeyValue", "Placement", "ProtocolKit", "RESP", "Replication", "Verification", "Workload",
+            ], path: "Sources/Systems/Consensus", swiftSettings: timed),
         .target(
-            name: "Locks", dependencies: ["ByteCoding", "Locking", "ProtocolKit", "RESP"], path: "Sources/Systems/Locks", swiftSettings: timed),
+            name: "Locks", dependencies: ["ByteCoding", "Locking", "ProtocolKit", "RESP"],
+            path: "Sources/Systems/Locks", swiftSettings: timed),
         // Redis's lock algorithm. It has a module of its own, because it also runs on real servers.
         .target(
-            name: "Redlock", dependencies: ["ByteCoding", "Locking", "ProtocolKit", "RESP", "Workload"], path: "Sources/Systems/Redlock", swiftSettings: timed),
+            name: "Redlock", dependencies: ["ByteCoding", "Locking", "ProtocolKit", "RESP", "Workload"],
+            path: "Sources/Systems/Redlock", swiftSettings: timed),
         // Locks that build on a replicated service or on several servers.
         .target(
-            name: "LockServices", dependencies: ["ByteCoding", "Consensus", "KeyValue", "Locking", "Locks", "ProtocolKit", "RESP", "Redlock", "Replication", "Verification", "Workload"], path: "Sources/Systems/LockServices", swiftSettings: timed),
+            name: "LockServices",
+            dependencies: [
+                "ByteCoding", "Consensus", "KeyValue", "Locking", "Locks", "ProtocolKit", "RESP", "Redlock",
+                "Replication", "Verification", "Workload",
+            ], path: "Sources/Systems/LockServices", swiftSettings: timed),
         .target(
-            name: "Commit", dependencies: ["Banking", "ByteCoding", "ProtocolKit", "RESP", "Verification", "Workload"], path: "Sources/Systems/Commit", swiftSettings: timed),
+            name: "Commit", dependencies: ["Banking", "ByteCoding", "ProtocolKit", "RESP", "Verification", "Workload"],
+            path: "Sources/Systems/Commit", swiftSettings: timed),
         .target(
-            name: "Transactions", dependencies: ["ByteCoding", "Isolation", "ProtocolKit", "RESP", "Transactional", "Verification", "Workload"], path: "Sources/Systems/Transactions", swiftSettings: timed),
+            name: "Transactions",
+            dependencies: [
+                "ByteCoding", "Isolation", "ProtocolKit", "RESP", "Transactional", "Verification", "Workload",
+            ], path: "Sources/Systems/Transactions", swiftSettings: timed),
         .target(
-            name: "Database", dependencies: ["ByteCoding", "Isolation", "KeyValue", "ProtocolKit", "RESP", "Replication", "Transactions", "Verification", "Workload"], path: "Sources/Systems/Database", swiftSettings: timed),
+            name: "Database",
+            dependencies: [
+                "ByteCoding", "Isolation", "KeyValue", "ProtocolKit", "RESP", "Replication", "Transactions",
+                "Verification", "Workload",
+            ], path: "Sources/Systems/Database", swiftSettings: timed),
         // Placement at work: load balancers, a store that moves its data, and distributed hash tables.
         .target(
-            name: "Routing", dependencies: ["ByteCoding", "KeyValue", "Placement", "ProtocolKit", "RESP", "Replication", "Verification", "Workload"], path: "Sources/Systems/Routing", swiftSettings: timed),
+            name: "Routing",
+            dependencies: [
+                "ByteCoding", "KeyValue", "Placement", "ProtocolKit", "RESP", "Replication", "Verification", "Workload",
+            ], path: "Sources/Systems/Routing", swiftSettings: timed),
         .target(
-            name: "FileSystem", dependencies: ["ByteCoding", "Consensus", "Placement", "ProtocolKit", "RESP", "Replication", "Verification", "Workload"], path: "Sources/Systems/FileSystem", swiftSettings: timed),
+            name: "FileSystem",
+            dependencies: [
+                "ByteCoding", "Consensus", "Placement", "ProtocolKit", "RESP", "Replication", "Verification",
+                "Workload",
+            ], path: "Sources/Systems/FileSystem", swiftSettings: timed),
         .target(
-            name: "Ledgers", dependencies: ["ByteCoding", "CCrypto", "KeyValue", "ProtocolKit", "RESP", "Replication", "Verification", "Workload"], path: "Sources/Systems/Ledgers", swiftSettings: timed),
+            name: "Ledgers",
+            dependencies: [
+                "ByteCoding", "CCrypto", "KeyValue", "ProtocolKit", "RESP", "Replication", "Verification", "Workload",
+            ], path: "Sources/Systems/Ledgers", swiftSettings: timed),
         .target(
-            name: "Simulation", dependencies: ["ByteCoding", "Measurement", "ProtocolKit", "RESP", "Verification", "Workload"], path: "Sources/Runtimes/Simulation", swiftSettings: timed),
+            name: "Simulation",
+            dependencies: ["ByteCoding", "Measurement", "ProtocolKit", "RESP", "Verification", "Workload"],
+            path: "Sources/Runtimes/Simulation", swiftSettings: timed),
         .target(
-            name: "LoopbackRuntime", dependencies: ["ByteCoding", "CLinux", "Measurement", "ProtocolKit", "RESP", "UserText", "Workload"], path: "Sources/Runtimes/LoopbackRuntime", swiftSettings: timed),
+            name: "LoopbackRuntime",
+            dependencies: ["ByteCoding", "CLinux", "Measurement", "ProtocolKit", "RESP", "UserText", "Workload"],
+            path: "Sources/Runtimes/LoopbackRuntime", swiftSettings: timed),
         // Brings the data folders of released revisions to the current format.
         .target(
-            name: "Migration", dependencies: ["ByteCoding", "LoopbackRuntime", "ProtocolKit", "RESP"], path: "Sources/Runtimes/Migration", swiftSettings: untimed),
+            name: "Migration", dependencies: ["ByteCoding", "LoopbackRuntime", "ProtocolKit", "RESP"],
+            path: "Sources/Runtimes/Migration", swiftSettings: untimed),
         // The messages, clocks and addresses of the ranks of an MPI job.
         .target(
-            name: "Ranks", dependencies: ["ByteCoding", "LoopbackRuntime", "Measurement"], path: "Sources/Runtimes/Ranks", swiftSettings: timedInRelease),
+            name: "Ranks", dependencies: ["ByteCoding", "LoopbackRuntime", "Measurement"],
+            path: "Sources/Runtimes/Ranks", swiftSettings: timedInRelease),
         .target(
-            name: "Records", dependencies: ["ByteCoding", "CZlib", "Measurement", "ProtocolKit", "Statistics", "UserText", "Verification", "Workload"], path: "Sources/Bench/Records", swiftSettings: untimed),
+            name: "Records",
+            dependencies: [
+                "ByteCoding", "CZlib", "Measurement", "ProtocolKit", "Statistics", "UserText", "Verification",
+                "Workload",
+            ], path: "Sources/Bench/Records", swiftSettings: untimed),
         // The timed part of a trial. `Harness` plans trials and looks after their servers.
         .target(
-            name: "LoadGeneration", dependencies: ["ByteCoding", "LoopbackRuntime", "Measurement", "ProtocolKit", "Ranks", "Records", "Simulation", "UserText", "Verification", "Workload"], path: "Sources/Bench/LoadGeneration", swiftSettings: timed),
+            name: "LoadGeneration",
+            dependencies: [
+                "ByteCoding", "LoopbackRuntime", "Measurement", "ProtocolKit", "Ranks", "Records", "Simulation",
+                "UserText", "Verification", "Workload",
+            ], path: "Sources/Bench/LoadGeneration", swiftSettings: timed),
         .target(
-            name: "InputFiles", dependencies: ["Records", "UserText", .product(name: "Yams", package: "Yams")], path: "Sources/Bench/InputFiles", swiftSettings: untimed),
+            name: "InputFiles", dependencies: ["Records", "UserText", .product(name: "Yams", package: "Yams")],
+            path: "Sources/Bench/InputFiles", swiftSettings: untimed),
         .target(
-            name: "Deployments", dependencies: ["CKeeper", "InputFiles", "LoadGeneration", "LoopbackRuntime", "Measurement", "ProtocolKit", "Ranks", "Records", "UserText", "Verification", "Workload"], path: "Sources/Bench/Deployments", swiftSettings: untimed),
+            name: "Deployments",
+            dependencies: [
+                "CKeeper", "InputFiles", "LoadGeneration", "LoopbackRuntime", "Measurement", "ProtocolKit", "Ranks",
+                "Records", "UserText", "Verification", "Workload",
+            ], path: "Sources/Bench/Deployments", swiftSettings: untimed),
         .target(
-            name: "SystemFiles", dependencies: ["InputFiles", "ProtocolKit", "Records", "UserText", .product(name: "Yams", package: "Yams")], path: "Sources/Bench/SystemFiles", swiftSettings: untimed),
+            name: "SystemFiles",
+            dependencies: [
+                "InputFiles", "ProtocolKit", "Records", "UserText", .product(name: "Yams", package: "Yams"),
+            ], path: "Sources/Bench/SystemFiles", swiftSettings: untimed),
         .target(
-            name: "Health", dependencies: ["Deployments", "InputFiles", "LoadGeneration", "LoopbackRuntime", "Measurement", "ProtocolKit", "Records", "UserText", "Verification"], path: "Sources/Bench/Health", swiftSettings: untimed),
+            name: "Health",
+            dependencies: [
+                "Deployments", "InputFiles", "LoadGeneration", "LoopbackRuntime", "Measurement", "ProtocolKit",
+                "Records", "UserText", "Verification",
+            ], path: "Sources/Bench/Health", swiftSettings: untimed),
         .target(
-            name: "RESPServers", dependencies: ["ByteCoding", "Deployments", "LoadGeneration", "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP", "Records", "UserText", "Verification"], path: "Sources/Bench/RESPServers", swiftSettings: untimed),
+            name: "RESPServers",
+            dependencies: [
+                "ByteCoding", "Deployments", "LoadGeneration", "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP",
+                "Records", "UserText", "Verification",
+            ], path: "Sources/Bench/RESPServers", swiftSettings: untimed),
         .target(
             name: "Builds", dependencies: ["Deployments", "InputFiles", "LoadGeneration"], path: "Sources/Bench/Builds",
             swiftSettings: untimed),
         .target(
-            name: "Harness", dependencies: ["Builds", "Deployments", "InputFiles", "LoadGeneration", "LoopbackRuntime", "Measurement", "Migration", "Placement", "ProtocolKit", "RESPServers", "Ranks", "Records", "Simulation", "SystemFiles", "ThreadLocks", "UserText", "Verification", "Workload", .product(name: "Yams", package: "Yams")], path: "Sources/Bench/Harness", swiftSettings: untimed),
+            name: "Harness",
+            dependencies: [
+                "Builds", "Deployments", "InputFiles", "LoadGeneration", "LoopbackRuntime", "Measurement", "Migration",
+                "Placement", "ProtocolKit", "RESPServers", "Ranks", "Records", "Simulation", "SystemFiles",
+                "ThreadLocks", "UserText", "Verification", "Workload", .product(name: "Yams", package: "Yams"),
+            ], path: "Sources/Bench/Harness", swiftSettings: untimed),
 
         .target(
-            name: "RankJobs", dependencies: ["ByteCoding", "Harness", "InputFiles", "LoadGeneration", "LoopbackRuntime", "Measurement", "ProtocolKit", "Ranks", "Records", "UserText", "Verification", "Workload"], path: "Sources/Bench/RankJobs", swiftSettings: untimed),
+            name: "RankJobs",
+            dependencies: [
+                "ByteCoding", "Harness", "InputFiles", "LoadGeneration", "LoopbackRuntime", "Measurement",
+                "ProtocolKit", "Ranks", "Records", "UserText", "Verification", "Workload",
+            ], path: "Sources/Bench/RankJobs", swiftSettings: untimed),
         .target(
-            name: "Torture", dependencies: ["ByteCoding", "Harness", "KeyValue", "LoadGeneration", "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP", "Records", "Verification", "Workload"], path: "Sources/Tools/Torture", swiftSettings: untimed),
+            name: "Torture",
+            dependencies: [
+                "ByteCoding", "Harness", "KeyValue", "LoadGeneration", "LoopbackRuntime", "Measurement", "ProtocolKit",
+                "RESP", "Records", "Verification", "Workload",
+            ], path: "Sources/Tools/Torture", swiftSettings: untimed),
         .target(
-            name: "Analysis", dependencies: ["Measurement", "ProtocolKit", "Records", "Statistics", "UserText", "Verification", "Workload"], path: "Sources/Bench/Analysis", swiftSettings: untimed),
+            name: "Analysis",
+            dependencies: [
+                "Measurement", "ProtocolKit", "Records", "Statistics", "UserText", "Verification", "Workload",
+            ], path: "Sources/Bench/Analysis", swiftSettings: untimed),
         .target(
-            name: "Gates", dependencies: ["Analysis", "Builds", "Harness", "InputFiles", "LoadGeneration", "LoopbackRuntime", "Measurement", "ProtocolKit", "Records", "Simulation", "Statistics", "UserText", .product(name: "Yams", package: "Yams")], path: "Sources/Bench/Gates", swiftSettings: untimed),
+            name: "Gates",
+            dependencies: [
+                "Analysis", "Builds", "Harness", "InputFiles", "LoadGeneration", "LoopbackRuntime", "Measurement",
+                "ProtocolKit", "Records", "Simulation", "Statistics", "UserText",
+                .product(name: "Yams", package: "Yams"),
+            ], path: "Sources/Bench/Gates", swiftSettings: untimed),
         .target(
-            name: "Reporting", dependencies: ["Analysis", "Isolation", "Measurement", "ProtocolKit", "Records", "Statistics", "UserText", "Verification"], path: "Sources/Bench/Reporting", swiftSettings: untimed),
+            name: "Reporting",
+            dependencies: [
+                "Analysis", "Isolation", "Measurement", "ProtocolKit", "Records", "Statistics", "UserText",
+                "Verification",
+            ], path: "Sources/Bench/Reporting", swiftSettings: untimed),
         .target(
-            name: "CoordbenchCommand", dependencies: ["Analysis", "Builds", "ByteCoding", "CJemalloc", "Gates", "Harness", "Health", "InputFiles", "Isolation", "LoadGeneration", "LoopbackRuntime", "Measurement", "Placement", "ProtocolKit", "RESP", "RESPServers", "RankJobs", "Ranks", "Records", "Reporting", "Simulation", "SystemFiles", "ThreadLocks", "Torture", "UserText", "Verification", "Workload", .product(name: "ArgumentParser", package: "swift-argument-parser")], path: "Sources/Tools/CoordbenchCommand", swiftSettings: untimed),
+            name: "CoordbenchCommand",
+            dependencies: [
+                "Analysis", "Builds", "ByteCoding", "CJemalloc", "Gates", "Harness", "Health", "InputFiles",
+                "Isolation", "LoadGeneration", "LoopbackRuntime", "Measurement", "Placement", "ProtocolKit", "RESP",
+                "RESPServers", "RankJobs", "Ranks", "Records", "Reporting", "Simulation", "SystemFiles", "ThreadLocks",
+                "Torture", "UserText", "Verification", "Workload",
+                .product(name: "ArgumentParser", package: "swift-argument-parser"),
+            ], path: "Sources/Tools/CoordbenchCommand", swiftSettings: untimed),
         // The runtimes are specialised for every system. There is one target per family, so that they compile in
         // parallel with each other and with the command, which depends on none of them.
         .target(
-            name: "ConsensusRuntimes", dependencies: ["Consensus", "KeyValue", "LoadGeneration", "LoopbackRuntime", "ProtocolKit"], path: "Sources/Catalogue/ConsensusRuntimes", swiftSettings: timedInRelease),
+            name: "ConsensusRuntimes",
+            dependencies: ["Consensus", "KeyValue", "LoadGeneration", "LoopbackRuntime", "ProtocolKit"],
+            path: "Sources/Catalogue/ConsensusRuntimes", swiftSettings: timedInRelease),
         .target(
-            name: "FileSystemRuntimes", dependencies: ["FileSystem", "LoadGeneration"], path: "Sources/Catalogue/FileSystemRuntimes", swiftSettings: timedInRelease),
+            name: "FileSystemRuntimes", dependencies: ["FileSystem", "LoadGeneration"],
+            path: "Sources/Catalogue/FileSystemRuntimes", swiftSettings: timedInRelease),
         .target(
             name: "LockRuntimes", dependencies: ["LoadGeneration", "Locks"], path: "Sources/Catalogue/LockRuntimes",
             swiftSettings: timedInRelease),
         .target(
-            name: "LockServiceRuntimes", dependencies: ["LoadGeneration", "LockServices"], path: "Sources/Catalogue/LockServiceRuntimes", swiftSettings: timedInRelease),
+            name: "LockServiceRuntimes", dependencies: ["LoadGeneration", "LockServices"],
+            path: "Sources/Catalogue/LockServiceRuntimes", swiftSettings: timedInRelease),
         .target(
-            name: "CommitRuntimes", dependencies: ["Commit", "LoadGeneration"], path: "Sources/Catalogue/CommitRuntimes", swiftSettings: timedInRelease),
+            name: "CommitRuntimes", dependencies: ["Commit", "LoadGeneration"],
+            path: "Sources/Catalogue/CommitRuntimes", swiftSettings: timedInRelease),
         .target(
-            name: "TransactionRuntimes", dependencies: ["LoadGeneration", "Transactions"], path: "Sources/Catalogue/TransactionRuntimes", swiftSettings: timed),
+            name: "TransactionRuntimes", dependencies: ["LoadGeneration", "Transactions"],
+            path: "Sources/Catalogue/TransactionRuntimes", swiftSettings: timed),
         .target(
-            name: "DatabaseRuntimes", dependencies: ["Database", "LoadGeneration"], path: "Sources/Catalogue/DatabaseRuntimes", swiftSettings: timedInRelease),
+            name: "DatabaseRuntimes", dependencies: ["Database", "LoadGeneration"],
+            path: "Sources/Catalogue/DatabaseRuntimes", swiftSettings: timedInRelease),
         .target(
-            name: "RoutingRuntimes", dependencies: ["LoadGeneration", "Routing"], path: "Sources/Catalogue/RoutingRuntimes", swiftSettings: timedInRelease),
+            name: "RoutingRuntimes", dependencies: ["LoadGeneration", "Routing"],
+            path: "Sources/Catalogue/RoutingRuntimes", swiftSettings: timedInRelease),
         .target(
-            name: "LedgerRuntimes", dependencies: ["Ledgers", "LoadGeneration"], path: "Sources/Catalogue/LedgerRuntimes", swiftSettings: timedInRelease),
+            name: "LedgerRuntimes", dependencies: ["Ledgers", "LoadGeneration"],
+            path: "Sources/Catalogue/LedgerRuntimes", swiftSettings: timedInRelease),
         // The drivers and deployments of etcd, ZooKeeper, Consul, PostgreSQL and Redis.
         .target(
-            name: "RealSystems", dependencies: ["Banking", "ByteCoding", "CClientLibraries", "CLinux", "CSeccomp", "Deployments", "Health", "InputFiles", "Isolation", "KeySlots", "KeyValue", "LoadGeneration", "Locking", "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP", "RESPServers", "Ranks", "Records", "Redlock", "SystemFiles", "Transactional", "UserText", "Verification", "Workload"], path: "Sources/Drivers/RealSystems", swiftSettings: drivers),
+            name: "RealSystems",
+            dependencies: [
+                "Banking", "ByteCoding", "CClientLibraries", "CLinux", "CSeccomp", "Deployments", "Health",
+                "InputFiles", "Isolation", "KeySlots", "KeyValue", "LoadGeneration", "Locking", "LoopbackRuntime",
+                "Measurement", "ProtocolKit", "RESP", "RESPServers", "Ranks", "Records", "Redlock", "SystemFiles",
+                "Transactional", "UserText", "Verification", "Workload",
+            ], path: "Sources/Drivers/RealSystems", swiftSettings: drivers),
         .target(
-            name: "Systems", dependencies: ["Commit", "CommitRuntimes", "Consensus", "ConsensusRuntimes", "Database", "DatabaseRuntimes", "FileSystem", "FileSystemRuntimes", "Harness", "LedgerRuntimes", "Ledgers", "LoadGeneration", "LockRuntimes", "LockServiceRuntimes", "LockServices", "Locks", "Placement", "ProtocolKit", "RESPServers", "RealSystems", "Records", "Routing", "RoutingRuntimes", "ThreadLocks", "TransactionRuntimes", "Transactions"], path: "Sources/Catalogue/Systems", swiftSettings: timedInRelease),
+            name: "Systems",
+            dependencies: [
+                "Commit", "CommitRuntimes", "Consensus", "ConsensusRuntimes", "Database", "DatabaseRuntimes",
+                "FileSystem", "FileSystemRuntimes", "Harness", "LedgerRuntimes", "Ledgers", "LoadGeneration",
+                "LockRuntimes", "LockServiceRuntimes", "LockServices", "Locks", "Placement", "ProtocolKit",
+                "RESPServers", "RealSystems", "Records", "Routing", "RoutingRuntimes", "ThreadLocks",
+                "TransactionRuntimes", "Transactions",
+            ], path: "Sources/Catalogue/Systems", swiftSettings: timedInRelease),
         .executableTarget(
-            name: "coordbench", dependencies: ["CoordbenchCommand", "InputFiles", "Systems"], path: "Sources/Tools/coordbench", swiftSettings: untimed, plugins: ["Distribute"]),
+            name: "coordbench", dependencies: ["CoordbenchCommand", "InputFiles", "Systems"],
+            path: "Sources/Tools/coordbench", swiftSettings: untimed, plugins: ["Distribute"]),
         .plugin(name: "Distribute", capability: .buildTool()),
         .target(
-            name: "FuzzTargets", dependencies: ["Analysis", "ByteCoding", "Gates", "Harness", "InputFiles", "Isolation", "KeyValue", "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP", "RealSystems", "Records", "Simulation", "SystemFiles", "Systems", "UserText", "Verification", "Workload"], path: "Sources/Tools/FuzzTargets", swiftSettings: timedInRelease),
+            name: "FuzzTargets",
+            dependencies: [
+                "Analysis", "ByteCoding", "Gates", "Harness", "InputFiles", "Isolation", "KeyValue", "LoopbackRuntime",
+                "Measurement", "ProtocolKit", "RESP", "RealSystems", "Records", "Simulation", "SystemFiles", "Systems",
+                "UserText", "Verification", "Workload",
+            ], path: "Sources/Tools/FuzzTargets", swiftSettings: timedInRelease),
 
         // tests
         .target(name: "Tier", path: "Tests/Tier", swiftSettings: timed),
@@ -235,70 +360,141 @@ let package = Package(
             name: "ByteCodingTests", dependencies: ["ByteCoding", "CLinux"], path: "Tests/Base/ByteCodingTests",
             swiftSettings: tests),
         .testTarget(
-            name: "MeasurementTests", dependencies: ["Measurement"], path: "Tests/Base/MeasurementTests",
+            name: "MeasurementTests", dependencies: ["Measurement", "Tier"], path: "Tests/Base/MeasurementTests",
             swiftSettings: tests),
         .testTarget(
-            name: "StatisticsTests", dependencies: ["Statistics", "Tier", "Workload"], path: "Tests/Base/StatisticsTests", exclude: ["Reference"], swiftSettings: tests),
+            name: "StatisticsTests", dependencies: ["Statistics", "Tier", "Workload"],
+            path: "Tests/Base/StatisticsTests", exclude: ["Reference"], swiftSettings: tests),
         .testTarget(
             name: "UserTextTests", dependencies: ["UserText"], path: "Tests/Base/UserTextTests", swiftSettings: tests),
         .testTarget(
-            name: "WorkloadTests", dependencies: ["Workload"], path: "Tests/Base/WorkloadTests", swiftSettings: tests),
+            name: "WorkloadTests", dependencies: ["Tier", "Workload"], path: "Tests/Base/WorkloadTests",
+            swiftSettings: tests),
         .testTarget(
-            name: "VerificationTests", dependencies: ["Tier", "Verification", "Workload"], path: "Tests/Contract/VerificationTests", swiftSettings: tests),
+            name: "VerificationTests", dependencies: ["Tier", "Verification", "Workload"],
+            path: "Tests/Contract/VerificationTests", swiftSettings: tests),
         .testTarget(
-            name: "IsolationTests", dependencies: ["Isolation", "Verification", "Workload"], path: "Tests/Contract/IsolationTests", swiftSettings: tests),
+            name: "IsolationTests", dependencies: ["Isolation", "Tier", "Verification", "Workload"],
+            path: "Tests/Contract/IsolationTests", swiftSettings: tests),
         .testTarget(
             name: "RESPTests", dependencies: ["ByteCoding", "RESP"], path: "Tests/Base/RESPTests", swiftSettings: tests),
         .testTarget(
             name: "ProtocolKitTests", dependencies: ["ProtocolKit"], path: "Tests/Contract/ProtocolKitTests",
             swiftSettings: tests),
         .testTarget(
-            name: "KeyValueTests", dependencies: ["ByteCoding", "KeyValue", "ProtocolKit", "RESP", "Verification", "Workload"], path: "Tests/Services/KeyValueTests", swiftSettings: tests),
+            name: "KeyValueTests",
+            dependencies: ["ByteCoding", "KeyValue", "ProtocolKit", "RESP", "Tier", "Verification", "Workload"],
+            path: "Tests/Services/KeyValueTests", swiftSettings: tests),
         .testTarget(
-            name: "FileSystemTests", dependencies: ["ByteCoding", "FileSystem", "ProtocolKit", "RESP", "Workload"], path: "Tests/Systems/FileSystemTests", swiftSettings: tests),
+            name: "FileSystemTests", dependencies: ["ByteCoding", "FileSystem", "ProtocolKit", "RESP", "Workload"],
+            path: "Tests/Systems/FileSystemTests", swiftSettings: tests),
         .testTarget(
-            name: "ThreadLocksTests", dependencies: ["ProtocolKit", "ThreadLocks", "Tier", "Workload"], path: "Tests/Systems/ThreadLocksTests", swiftSettings: tests),
+            name: "ThreadLocksTests", dependencies: ["ProtocolKit", "ThreadLocks", "Tier", "Workload"],
+            path: "Tests/Systems/ThreadLocksTests", swiftSettings: tests),
         .testTarget(
-            name: "PlacementTests", dependencies: ["Placement", "ProtocolKit", "Workload"], path: "Tests/Systems/PlacementTests", swiftSettings: tests),
+            name: "PlacementTests", dependencies: ["Placement", "ProtocolKit", "Tier", "Workload"],
+            path: "Tests/Systems/PlacementTests", swiftSettings: tests),
         .testTarget(
-            name: "ConsensusTests", dependencies: ["ByteCoding", "Consensus", "KeyValue", "ProtocolKit", "RESP", "Replication", "Simulation", "Tier", "Verification", "Workload"], path: "Tests/Systems/ConsensusTests", swiftSettings: tests),
+            name: "ConsensusTests",
+            dependencies: [
+                "ByteCoding", "Consensus", "KeyValue", "ProtocolKit", "RESP", "Replication", "Simulation", "Tier",
+                "Verification", "Workload",
+            ], path: "Tests/Systems/ConsensusTests", swiftSettings: tests),
         .testTarget(
-            name: "LocksTests", dependencies: ["ByteCoding", "Locking", "Locks", "LoopbackRuntime", "ProtocolKit", "RESP", "Simulation", "Tier", "Verification", "Workload"], path: "Tests/Systems/LocksTests", swiftSettings: tests),
+            name: "LocksTests",
+            dependencies: [
+                "ByteCoding", "Locking", "Locks", "LoopbackRuntime", "ProtocolKit", "RESP", "Simulation", "Tier",
+                "Verification", "Workload",
+            ], path: "Tests/Systems/LocksTests", swiftSettings: tests),
         .testTarget(
-            name: "LockServicesTests", dependencies: ["ByteCoding", "Deployments", "Harness", "InputFiles", "KeyValue", "LoadGeneration", "LockServices", "Locks", "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP", "RESPServers", "Records", "Redlock", "Simulation", "Tier", "Workload"], path: "Tests/Systems/LockServicesTests", swiftSettings: tests),
+            name: "LockServicesTests",
+            dependencies: [
+                "ByteCoding", "Deployments", "Harness", "InputFiles", "KeyValue", "LoadGeneration", "LockServices",
+                "Locks", "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP", "RESPServers", "Records", "Redlock",
+                "Simulation", "Tier", "Workload",
+            ], path: "Tests/Systems/LockServicesTests", swiftSettings: tests),
         .testTarget(
-            name: "CommitTests", dependencies: ["Banking", "ByteCoding", "Commit", "ProtocolKit", "RESP", "Simulation", "Verification", "Workload"], path: "Tests/Systems/CommitTests", swiftSettings: tests),
+            name: "CommitTests",
+            dependencies: [
+                "Banking", "ByteCoding", "Commit", "ProtocolKit", "RESP", "Simulation", "Tier", "Verification",
+                "Workload",
+            ], path: "Tests/Systems/CommitTests", swiftSettings: tests),
         .testTarget(
-            name: "TransactionsTests", dependencies: ["ByteCoding", "Isolation", "ProtocolKit", "RESP", "Simulation", "Transactional", "Transactions", "Verification", "Workload"], path: "Tests/Systems/TransactionsTests", swiftSettings: tests),
+            name: "TransactionsTests",
+            dependencies: [
+                "ByteCoding", "Isolation", "ProtocolKit", "RESP", "Simulation", "Tier", "Transactional", "Transactions",
+                "Verification", "Workload",
+            ], path: "Tests/Systems/TransactionsTests", swiftSettings: tests),
         .testTarget(
-            name: "DatabaseTests", dependencies: ["ByteCoding", "Database", "KeyValue", "ProtocolKit", "Transactions", "Workload"], path: "Tests/Systems/DatabaseTests", swiftSettings: tests),
+            name: "DatabaseTests",
+            dependencies: ["ByteCoding", "Database", "KeyValue", "ProtocolKit", "Transactions", "Workload"],
+            path: "Tests/Systems/DatabaseTests", swiftSettings: tests),
         .testTarget(
-            name: "RoutingTests", dependencies: ["ByteCoding", "KeyValue", "ProtocolKit", "Routing", "Variants", "Workload"], path: "Tests/Systems/RoutingTests", swiftSettings: tests),
+            name: "RoutingTests",
+            dependencies: ["ByteCoding", "KeyValue", "ProtocolKit", "Routing", "Tier", "Variants", "Workload"],
+            path: "Tests/Systems/RoutingTests", swiftSettings: tests),
         .testTarget(
-            name: "LedgersTests", dependencies: ["ByteCoding", "KeyValue", "Ledgers", "ProtocolKit"], path: "Tests/Systems/LedgersTests", swiftSettings: tests),
+            name: "LedgersTests", dependencies: ["ByteCoding", "KeyValue", "Ledgers", "ProtocolKit", "Tier"],
+            path: "Tests/Systems/LedgersTests", swiftSettings: tests),
         .testTarget(
-            name: "SimulationTests", dependencies: ["ByteCoding", "ProtocolKit", "RESP", "Simulation", "Tier", "Verification", "Workload"], path: "Tests/Runtimes/SimulationTests", swiftSettings: optimisedTests),
+            name: "SimulationTests",
+            dependencies: ["ByteCoding", "ProtocolKit", "RESP", "Simulation", "Tier", "Verification", "Workload"],
+            path: "Tests/Runtimes/SimulationTests", swiftSettings: optimisedTests),
         .testTarget(
-            name: "LoopbackRuntimeTests", dependencies: ["ByteCoding", "Consensus", "KeyValue", "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP", "Tier", "Workload"], path: "Tests/Runtimes/LoopbackRuntimeTests", swiftSettings: tests),
+            name: "LoopbackRuntimeTests",
+            dependencies: [
+                "ByteCoding", "Consensus", "KeyValue", "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP", "Tier",
+                "Workload",
+            ], path: "Tests/Runtimes/LoopbackRuntimeTests", swiftSettings: tests),
         .testTarget(
-            name: "MigrationTests", dependencies: ["ByteCoding", "LoopbackRuntime", "Migration", "ProtocolKit", "Tier"], path: "Tests/Runtimes/MigrationTests", swiftSettings: tests),
+            name: "MigrationTests",
+            dependencies: ["ByteCoding", "LoopbackRuntime", "Migration", "ProtocolKit", "Tier"],
+            path: "Tests/Runtimes/MigrationTests", swiftSettings: tests),
         .testTarget(
             name: "RanksTests", dependencies: ["Ranks", "Tier", "Workload"], path: "Tests/Runtimes/RanksTests",
             swiftSettings: tests),
         .testTarget(
-            name: "HarnessTests", dependencies: ["ByteCoding", "Commit", "Consensus", "Deployments", "Harness", "InputFiles", "KeyValue", "LoadGeneration", "Locks", "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP", "RESPServers", "RankJobs", "Ranks", "Records", "Simulation", "Statistics", "Systems", "ThreadLocks", "Tier", "Verification", "Workload"], path: "Tests/Bench/HarnessTests", swiftSettings: tests),
+            name: "HarnessTests",
+            dependencies: [
+                "ByteCoding", "Commit", "Consensus", "Deployments", "Harness", "InputFiles", "KeyValue",
+                "LoadGeneration", "Locks", "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP", "RESPServers",
+                "RankJobs", "Ranks", "Records", "Simulation", "Statistics", "Systems", "ThreadLocks", "Tier",
+                "Verification", "Workload",
+            ], path: "Tests/Bench/HarnessTests", swiftSettings: tests),
         .testTarget(
-            name: "AnalysisTests", dependencies: ["Analysis", "Gates", "Harness", "InputFiles", "LoadGeneration", "Measurement", "ProtocolKit", "Records", "Statistics", "Systems", "Verification", "Workload"], path: "Tests/Bench/AnalysisTests", swiftSettings: tests),
+            name: "AnalysisTests",
+            dependencies: [
+                "Analysis", "Gates", "Harness", "InputFiles", "LoadGeneration", "Measurement", "ProtocolKit", "Records",
+                "Statistics", "Systems", "Tier", "Verification", "Workload",
+            ], path: "Tests/Bench/AnalysisTests", swiftSettings: tests),
         .testTarget(
-            name: "ReportingTests", dependencies: ["Analysis", "Harness", "Measurement", "ProtocolKit", "Records", "Reporting", "Statistics", "Systems", "Tier", "UserText", "Verification", "Workload"], path: "Tests/Bench/ReportingTests",
+            name: "ReportingTests",
+            dependencies: [
+                "Analysis", "Harness", "Measurement", "ProtocolKit", "Records", "Reporting", "Statistics", "Systems",
+                "Tier", "UserText", "Verification", "Workload",
+            ], path: "Tests/Bench/ReportingTests",
             exclude: ["Golden"], swiftSettings: tests),
         .testTarget(
-            name: "RealSystemsTests", dependencies: ["ByteCoding", "Harness", "InputFiles", "KeyValue", "LoopbackRuntime", "ProtocolKit", "RealSystems", "SystemFiles", "Transactional", "Workload"], path: "Tests/Drivers/RealSystemsTests", swiftSettings: tests),
+            name: "RealSystemsTests",
+            dependencies: [
+                "ByteCoding", "Harness", "InputFiles", "KeyValue", "LoopbackRuntime", "ProtocolKit", "RealSystems",
+                "SystemFiles", "Transactional", "Workload",
+            ], path: "Tests/Drivers/RealSystemsTests", swiftSettings: tests),
         .testTarget(
-            name: "FuzzTargetsTests", dependencies: ["Analysis", "ByteCoding", "FuzzTargets", "Harness", "KeyValue", "LoopbackRuntime", "Measurement", "ProtocolKit", "RESP", "Records", "Simulation", "Systems", "Workload"], path: "Tests/Tools/FuzzTargetsTests",
+            name: "FuzzTargetsTests",
+            dependencies: [
+                "Analysis", "ByteCoding", "FuzzTargets", "Harness", "KeyValue", "LoopbackRuntime", "Measurement",
+                "ProtocolKit", "RESP", "Records", "Simulation", "Systems", "Tier", "Workload",
+            ], path: "Tests/Tools/FuzzTargetsTests",
             exclude: ["Corpus"], swiftSettings: tests),
         .testTarget(
-            name: "CommandTests", dependencies: ["Analysis", "Builds", "ByteCoding", "Consensus", "CoordbenchCommand", "Gates", "Harness", "InputFiles", "Isolation", "KeyValue", "Ledgers", "LoadGeneration", "LoopbackRuntime", "Measurement", "Placement", "ProtocolKit", "RESP", "Records", "Simulation", "Statistics", "Systems", "Tier", "Torture", "UserText", "Verification", "Workload", .product(name: "Yams", package: "Yams")], path: "Tests/Tools/CommandTests",
+            name: "CommandTests",
+            dependencies: [
+                "Analysis", "Builds", "ByteCoding", "Consensus", "CoordbenchCommand", "Gates", "Harness", "InputFiles",
+                "Isolation", "KeyValue", "Ledgers", "LoadGeneration", "LoopbackRuntime", "Measurement", "Placement",
+                "ProtocolKit", "RESP", "Records", "Simulation", "Statistics", "Systems", "Tier", "Torture", "UserText",
+                "Verification", "Workload", .product(name: "Yams", package: "Yams"),
+            ], path: "Tests/Tools/CommandTests",
             exclude: [
                 "first_screen.py", "Lies/products", "OwnSystems/replicas.py", "OwnSystems/store.py",
                 "RealSystems/bystander.py", "RealSystems/slow_link.py", "RealSystems/small_store.py",

@@ -1,11 +1,13 @@
 import Foundation
 import Testing
+import Tier
 
 @testable import Measurement
 
 @Suite("Latency histogram")
 struct LatencyHistogramTests {
-    @Test("every value falls into the counter that spans it, and counters follow on one another", arguments: 1...5)
+    @Test(
+        "every value falls into the counter that spans it, and counters follow on one another", .slow, arguments: 1...5)
     func layoutCovers(digits: Int) throws {
         let layout = try #require(HistogramLayout(significantDigits: digits))
         var values: [UInt64] = Array(0...5000)

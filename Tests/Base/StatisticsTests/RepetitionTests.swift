@@ -1,6 +1,7 @@
 import Glibc
 import Statistics
 import Testing
+import Tier
 import Workload
 
 @Suite("Intervals from repetitions")
@@ -30,7 +31,7 @@ struct RepetitionTests {
         return RepeatedSearch(first, times: times, after: history)
     }
 
-    @Test("the interval of a search covers its repetition although the highest rate wanders")
+    @Test("the interval of a search covers its repetition although the highest rate wanders", .slow)
     func wandering() throws {
         var random = SeededGenerator(seed: 1)
         let searches = (0..<101).map { _ in Self.search(&random, times: 3) }

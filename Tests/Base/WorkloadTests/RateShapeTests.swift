@@ -1,4 +1,5 @@
 import Testing
+import Tier
 import Workload
 
 @Suite("Shapes of the rate")
@@ -39,7 +40,7 @@ struct RateShapeTests {
         }
     }
 
-    @Test("arrivals follow the shape, for both processes", arguments: ArrivalSchedule.Process.allCases)
+    @Test("arrivals follow the shape, for both processes", .slow, arguments: ArrivalSchedule.Process.allCases)
     func arrivals(process: ArrivalSchedule.Process) throws {
         let second: UInt64 = 1_000_000_000
         let schedule = try ArrivalSchedule(

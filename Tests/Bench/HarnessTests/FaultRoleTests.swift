@@ -67,7 +67,7 @@ struct FaultRoleTests {
         #expect("\(error.map { "\($0)" } ?? "")".contains(hint))
     }
 
-    @Test("a simulation kills the node that leads at each fault's time")
+    @Test("a simulation kills the node that leads at each fault's time", .slow)
     func simulated() throws {
         let system = try #require(try SystemCatalogue.all.entry(named: "raft").cluster).simulated
         for seed in 1...5 as ClosedRange<UInt64> {

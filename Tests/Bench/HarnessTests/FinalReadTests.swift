@@ -92,7 +92,7 @@ struct FinalReadTests {
         #expect(result.reads.values.reduce(0, +) == plain.reads.values.reduce(0, +) + 1)
     }
 
-    @Test("a key that is never served doesn't keep the users' other keys from being read")
+    @Test("a key that is never served doesn't keep the users' other keys from being read", .slow)
     func blocked() async throws {
         let all = try await run(keys: 100_000_000, insists: false, within: .seconds(600)) { _, _ in .answered(.absent) }
         let result = try await run(keys: 100_000_000, insists: false, within: .seconds(600)) { ofKey, earlier in

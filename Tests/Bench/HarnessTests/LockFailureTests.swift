@@ -28,7 +28,7 @@ struct LockFailureTests {
     }
 
     @Test(
-        "in a partition a single server's failure breaks Redlock, but not a replicated lock",
+        "in a partition a single server's failure breaks Redlock, but not a replicated lock", .slow,
         arguments: Tier.sample(
             1,
             of: [
@@ -41,7 +41,7 @@ struct LockFailureTests {
         #expect(Set(found.filter { $0.brokenRuns > 0 }.map(\.failure)) == broken)
     }
 
-    @Test("a lock that survives a loss of data only with one value of an option names that value")
+    @Test("a lock that survives a loss of data only with one value of an option names that value", .slow)
     func conditions() throws {
         let lost = try #require(try records("redis-lock")[.lostData])
         #expect(lost.brokenRuns == 0 && lost.undecidedRuns ?? lost.runs < lost.runs, "\(lost)")

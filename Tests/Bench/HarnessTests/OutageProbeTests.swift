@@ -54,7 +54,7 @@ struct OutageProbeTests {
         #expect(probes.prober(stalledSince: 230, at: 240) == nil)
     }
 
-    @Test("a served probe ends the outage, and is no completed operation")
+    @Test("a served probe ends the outage, and is no completed operation", .slow)
     func lostRequests() async throws {
         var catalogue = SystemCatalogue()
         catalogue.add(Forgetful.self)

@@ -113,7 +113,9 @@ struct OutsideSystemTests {
         return try await inTrialEnvironment { try #require(try Self.catalogue.perform(trial, in: $0)) }
     }
 
-    @Test("it is struck by role, its driver connects again, and lost data are found", arguments: ["synced", "memory"])
+    @Test(
+        "it is struck by role, its driver connects again, and lost data are found", .slow,
+        arguments: ["synced", "memory"])
     func restart(durability: String) async throws {
         let record = try await run(durability: durability, faults: ["300ms kill leader", "400ms restart 0"])
         #expect(record.faults.map(\.failure) == [nil, nil])
@@ -121,21 +123,21 @@ struct OutsideSystemTests {
         #expect(durability == "memory" ? record.verdict.isViolated : record.verdict.isCorrect, "\(record.verdicts)")
     }
 
-    @Test("a client that is cut off sends nothing, so its operations fail")
+    @Test("a client that is cut off sends nothing, so its operations fail", .slow)
     func cut() async throws {
         let record = try await run(durability: "memory", faults: ["300ms partition c0|rest", "900ms heal"])
         #expect(record.allOperations.errors.contains { $0.name == OperationError.unreachable.name })
         #expect(record.verdict.isCorrect, "\(record.verdicts)")
     }
 
-    @Test("an answer of the wrong type isn't believed, though its driver passes it on")
+    @Test("an answer of the wrong type isn't believed, though its driver passes it on", .slow)
     func misfit() async throws {
         let record = try await run("muddler", mix: "get=45,put=45,delete=10", durability: "memory", faults: [])
         #expect(record.allOperations.errors.contains { $0.name == OperationError.malformedAnswer.name })
         #expect(record.verdict.reason?.contains("didn't fit") == true, "\(record.verdicts)")
     }
 
-    @Test("an answer that can't be read costs the verdict, though its operation only loses the connection")
+    @Test("an answer that can't be read costs the verdict, though its operation only loses the connection", .slow)
     func unread() async throws {
         let record = try await run("muddler", mix: "get=49,put=49,append=2", durability: "memory", faults: [])
         #expect(record.allOperations.errors.map(\.name) == [OperationError.disconnected.name])

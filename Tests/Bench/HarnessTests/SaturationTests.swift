@@ -53,7 +53,7 @@ struct SaturationTests {
         return (try run.run(plan, interruption: interruption, progress: Silent()).results, saved)
     }
 
-    @Test("a search saves and numbers each trial, and its result follows from the records")
+    @Test("a search saves and numbers each trial, and its result follows from the records", .slow)
     func steps() throws {
         let plan = try ScenarioFixtures.plan(of: "raft", "find-max: 'p99 < 5ms', find-max-tolerance: 2%")
         #expect(plan.trials.count == 1)
@@ -85,7 +85,7 @@ struct SaturationTests {
         #expect(RunJudgement(records, thresholds: [], isInterrupted: true) == .interrupted)
     }
 
-    @Test("each cell and repetition has its own search")
+    @Test("each cell and repetition has its own search", .slow)
     func cells() throws {
         let plan = try ScenarioFixtures.plan(
             of: "raft", "find-max: 'p99 < 5ms', clients: [1, 2], rate: 500, arrival: poisson, repetitions: 2")
@@ -95,7 +95,7 @@ struct SaturationTests {
         #expect(outcomes.allSatisfy { $0.foundMaximum && $0.steps[0].record.plan.offeredPerSecond == 500 })
     }
 
-    @Test("a search fails if no rate qualifies, and is inconclusive if the generator is the limit")
+    @Test("a search fails if no rate qualifies, and is inconclusive if the generator is the limit", .slow)
     func otherAnswers() throws {
         let never = try run(try ScenarioFixtures.plan(of: "raft", "find-max: 'p99 < 1us'")).records
         #expect(SaturationOutcome.all(in: never).first?.neverMet == true)

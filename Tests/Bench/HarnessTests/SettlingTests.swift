@@ -24,7 +24,7 @@ struct SettlingTests {
     }
 
     @Test(
-        "a history is judged in pieces during pauses that the window excludes",
+        "a history is judged in pieces during pauses that the window excludes", .slow,
         arguments: ["", "rate: 3000", "mix: 'get=1,put=1,cas=1,delete=1,increment=1'"])
     func pieces(load: String) async throws {
         let record = try await Self.run(

@@ -3,6 +3,7 @@ import Foundation
 import Measurement
 import Records
 import Testing
+import Tier
 
 @testable import Reporting
 
@@ -28,7 +29,7 @@ struct ReadingTests {
         return text.split(separator: "\n").filter { $0.hasPrefix("raft[") }
     }
 
-    @Test("the report tells rows apart by every setting that differs, on a terminal of 80 columns")
+    @Test("the report tells rows apart by every setting that differs, on a terminal of 80 columns", .slow)
     func settings() throws {
         let synced = Self.lines(Self.pair { $0.plan.durability = .memory })
         #expect(synced.count == 2 && synced[0].contains("synced") && synced[1].contains("memory"), "\(synced)")
@@ -46,7 +47,7 @@ struct ReadingTests {
         #expect(text.contains("3 nodes, 16 clients, 16 operations at a time each, closed loop, 50 % get, 50 % put"))
     }
 
-    @Test("the report merges repetitions into one row with their median and range")
+    @Test("the report merges repetitions into one row with their median and range", .slow)
     func repetitions() throws {
         let records = (1...3).map { repetition in
             var record = Fixtures.raft
@@ -192,7 +193,7 @@ struct ReadingTests {
     }
 
     @Test(
-        "the HTML report is self-contained, and stays below a megabyte for a run the size of the default suite"
+        "the HTML report is self-contained, and stays below a megabyte for a run the size of the default suite", .slow
     )
     func page() throws {
         let records = (1...70).map { number in

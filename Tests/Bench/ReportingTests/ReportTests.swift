@@ -4,12 +4,13 @@ import Harness
 import Measurement
 import ProtocolKit
 import Testing
+import Tier
 import UserText
 
 @testable import Reporting
 
 @Suite struct ReportTests {
-    @Test("a written folder renders again to the same bytes") func again() throws {
+    @Test("a written folder renders again to the same bytes", .slow) func again() throws {
         let temporary = try TemporaryFolder()
         let path = "\(temporary.path)/results"
         var run = Fixtures.run

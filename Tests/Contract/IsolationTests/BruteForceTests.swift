@@ -1,12 +1,13 @@
 import Foundation
 import Isolation
 import Testing
+import Tier
 
 @Suite("The checker of isolation against an exhaustive search")
 struct BruteForceTests {
     private static let seeds = UInt64(ProcessInfo.processInfo.environment["COORDBENCH_SEEDS"] ?? "") ?? 4_000
 
-    @Test("every verdict agrees, and only histories without dependencies have none", arguments: [true, false])
+    @Test("every verdict agrees, and only histories without dependencies have none", .slow, arguments: [true, false])
     func agrees(hasLists: Bool) throws {
         var verdicts: Set<String> = []
         for seed in 1...Self.seeds {
@@ -23,7 +24,7 @@ struct BruteForceTests {
         #expect(verdicts.count == 3 * IsolationLevel.allCases.count)
     }
 
-    @Test("every verdict at a level with an order agrees", arguments: [true, false])
+    @Test("every verdict at a level with an order agrees", .slow, arguments: [true, false])
     func ordered(hasLists: Bool) throws {
         let levels = NamedLevel.all.filter { $0.base != nil && $0.equivalent == nil }
         var stricter: Set<String> = []

@@ -1,5 +1,6 @@
 import Isolation
 import Testing
+import Tier
 import Verification
 import Workload
 
@@ -9,7 +10,9 @@ struct ShownTransactionsTests {
         try IsolationFindings(of: history, searching: IsolationLevel.allCases) { _, _ in false }
     }
 
-    @Test("the shown transactions are a violation, whichever of the others have committed", arguments: [true, false])
+    @Test(
+        "the shown transactions are a violation, whichever of the others have committed", .slow,
+        arguments: [true, false])
     func shown(hasLists: Bool) throws {
         var violations = 0
         for seed in 1...1_000 as ClosedRange<UInt64> {

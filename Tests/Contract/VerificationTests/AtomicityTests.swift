@@ -1,4 +1,5 @@
 import Testing
+import Tier
 import Verification
 import Workload
 
@@ -67,7 +68,7 @@ struct AtomicityTests {
         #expect(AtomicityChecker.check(Self.good) == .correct)
     }
 
-    @Test("each planted fault is caught", arguments: faults)
+    @Test("each planted fault is caught", .slow, arguments: faults)
     func planted(fault: Fault) {
         var history = Self.good
         fault.plant(&history)

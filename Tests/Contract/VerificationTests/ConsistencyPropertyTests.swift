@@ -1,4 +1,5 @@
 import Testing
+import Tier
 import Verification
 import Workload
 
@@ -30,7 +31,7 @@ struct ConsistencyPropertyTests {
         return mixes
     }()
 
-    @Test("checker and definition agree", arguments: mixes)
+    @Test("checker and definition agree", .slow, arguments: mixes)
     func agreement(mix: Mix) {
         var (good, bad) = (0, 0)
         for seed in 0..<200 as Range<UInt64> {

@@ -14,7 +14,8 @@ struct LinearizabilityPiecesTests {
     ]
 
     @Test(
-        "random histories get the same verdict in pieces as whole", arguments: Tier.sample(3, of: mixes), [true, false])
+        "random histories get the same verdict in pieces as whole", .slow, arguments: Tier.sample(3, of: mixes),
+        [true, false])
     func same(kinds: [Operation.Kind], hasDistinctValues: Bool) {
         var verdicts: [String: Int] = [:]
         var (kept, cuts) = (0, 0)

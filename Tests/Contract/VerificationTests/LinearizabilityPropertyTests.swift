@@ -1,4 +1,5 @@
 import Testing
+import Tier
 import Verification
 
 /// The checker and the definition agree on thousands of small histories, valid and corrupted.
@@ -28,7 +29,7 @@ struct LinearizabilityPropertyTests {
         Mix(kinds: [.get, .concatenate, .put, .delete], hasDistinctValues: false),
     ]
 
-    @Test("checker and definition agree", arguments: mixes)
+    @Test("checker and definition agree", .slow, arguments: mixes)
     func agreement(mix: Mix) {
         var good = 0
         var bad = 0
@@ -50,7 +51,7 @@ struct LinearizabilityPropertyTests {
         #expect(bad > 50)
     }
 
-    @Test("larger histories that ran on a real store are correct", arguments: mixes)
+    @Test("larger histories that ran on a real store are correct", .slow, arguments: mixes)
     func largerCorrect(mix: Mix) {
         for seed in 1000..<1010 as Range<UInt64> {
             var random = RandomHistory(seed: seed, kinds: mix.kinds, hasDistinctValues: mix.hasDistinctValues)

@@ -1,4 +1,5 @@
 import Testing
+import Tier
 import Workload
 
 @testable import Verification
@@ -50,7 +51,7 @@ struct PlainEventTests {
         }
     }
 
-    @Test("whatever it takes of a damaged event, the general reader reads the same way", arguments: events)
+    @Test("whatever it takes of a damaged event, the general reader reads the same way", .slow, arguments: events)
     func agrees(isJSON: Bool, text: String) throws {
         // Each event meets the layout that the damaged ones before it have left.
         var (random, taken, layout) = (SeededGenerator(seed: 1), 0, EventLayout())

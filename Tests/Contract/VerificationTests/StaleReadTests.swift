@@ -1,4 +1,5 @@
 import Testing
+import Tier
 import Verification
 import Workload
 
@@ -48,7 +49,7 @@ struct StaleReadTests {
 
     private static let stores = [Store(keys: 1_000, lag: 300), Store(keys: 100, lag: 3_000), Store(keys: 16, lag: 300)]
 
-    @Test("its history isn't linearizable, and is proved sequentially consistent", arguments: stores, 1...2)
+    @Test("its history isn't linearizable, and is proved sequentially consistent", .slow, arguments: stores, 1...2)
     func honest(store: Store, seed: Int) {
         let history = store.history(seed: UInt64(seed))
         let budget = ConsistencyChecker.Budget(time: .seconds(60))

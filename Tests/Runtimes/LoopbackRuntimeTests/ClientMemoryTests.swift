@@ -66,7 +66,7 @@ struct ClientMemoryTests {
         #expect(answers.last == .bulk(Bytes(after)))
     }
 
-    @Test("a long request's buffer is freed")
+    @Test("a long request's buffer is freed", .slow)
     func givenBack() async throws {
         let buffers = try await withNode { address in
             let other = try ControlConnection(to: address)
@@ -124,7 +124,7 @@ struct ClientMemoryTests {
         #expect(count == 4_000)
     }
 
-    @Test("the node's total limit holds with many small clients", arguments: Tier.sample(1, of: [false, true]))
+    @Test("the node's total limit holds with many small clients", .slow, arguments: Tier.sample(1, of: [false, true]))
     func manyClients(sendsHalfRequests: Bool) async throws {
         var bounds = ClientMemoryBounds()
         bounds.bufferBytes = 2 << 20

@@ -10,7 +10,7 @@ import Tier
 @Suite("Pipelined commands on sockets", .takingTurns, .timeLimit(.minutes(20)))
 struct PipelineTests {
     @Test(
-        "a read sees the writes that its connection sent before it, and none that it sent later",
+        "a read sees the writes that its connection sent before it, and none that it sent later", .slow,
         arguments: Tier.sample(5, of: ReadModes.all), [Durability.memory, .synced])
     private func order(mode: ReadModes.Mode, durability: Durability) async throws {
         #expect(try await onThread { try mode.wrongAnswers(durability) } == [])

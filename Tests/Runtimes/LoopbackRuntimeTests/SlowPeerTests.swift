@@ -46,7 +46,7 @@ struct SlowPeerTests {
         return fd
     }
 
-    @Test("a link is closed when its backlog exceeds the limit")
+    @Test("a link is closed when its backlog exceeds the limit", .slow)
     func link() async throws {
         let (mostOwed, isLost, owedAfterwards) = try await onThread {
             let (listener, address) = try Socket.listen(on: .anyLoopback)

@@ -84,7 +84,7 @@ struct RankExchangeTests {
         #expect(texts == ["42", "rank 1 (second): negative"])
     }
 
-    @Test("a rank that falls silent stops the job, and fails the questions to it")
+    @Test("a rank that falls silent stops the job, and fails the questions to it", .slow)
     func stall() async throws {
         let texts = try await withJob(stall: 3_000_000_000) { job, service in
             let waiting = service.ask(RankMessage(0))

@@ -1,5 +1,6 @@
 import ProtocolKit
 import Testing
+import Tier
 import Workload
 
 @testable import Simulation
@@ -14,7 +15,7 @@ func runMarks(_ script: String) throws -> SimulationResult {
 
 @Suite("Faults of clients")
 struct ClientFaultTests {
-    @Test("the users of a killed client resume after its restart")
+    @Test("the users of a killed client resume after its restart", .slow)
     func crash() throws {
         let result = try runMarks("@100ms kill c1; @400ms restart c1")
         #expect(result.outcome == .passed)
@@ -48,7 +49,7 @@ struct ClientFaultTests {
 
 @Suite("Named points of an algorithm")
 struct CrashPointTests {
-    @Test("a node is killed when it next reaches the scripted crash point")
+    @Test("a node is killed when it next reaches the scripted crash point", .slow)
     func kill() throws {
         let result = try runMarks("@100ms kill 0 at kept; @500ms restart")
         #expect(result.outcome == .passed)

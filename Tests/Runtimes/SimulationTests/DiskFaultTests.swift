@@ -1,6 +1,7 @@
 import ProtocolKit
 import Simulation
 import Testing
+import Tier
 
 @Suite("Faults of disks")
 struct DiskFaultTests {
@@ -22,7 +23,7 @@ struct DiskFaultTests {
     }
 
     @Test(
-        "a node with a corrupt disk refuses to start and is replaced, without a violation",
+        "a node with a corrupt disk refuses to start and is replaced, without a violation", .slow,
         arguments: ["bit flip", "misdirected write"])
     func damage(kind: String) throws {
         let result = try runMarks("@100ms \(kind) 1; @120ms kill 1; @140ms restart 1")
@@ -36,7 +37,7 @@ struct DiskFaultTests {
         #expect(result.halts.isEmpty)
     }
 
-    @Test("without replacement a damaged node stays down, and losing too many makes the run unknown")
+    @Test("without replacement a damaged node stays down, and losing too many makes the run unknown", .slow)
     func unreplaceable() throws {
         var options = SimulationOptions(for: TallySystem.self)
         options.faults = .script(
@@ -89,7 +90,7 @@ struct DiskFaultTests {
         #expect(summary.coverage.corruptionsDetected == 0)
     }
 
-    @Test("in-memory nodes crash only if they can be replaced, and buffered writes survive the process")
+    @Test("in-memory nodes crash only if they can be replaced, and buffered writes survive the process", .slow)
     func durability() throws {
         var options = SimulationOptions.chaos(for: TallySystem.self)
         options.durability = .memory

@@ -1,6 +1,7 @@
 import ByteCoding
 import ProtocolKit
 import Testing
+import Tier
 import Workload
 
 @testable import Simulation
@@ -42,7 +43,7 @@ struct DiskTests {
         }
     }
 
-    @Test("every flipped bit and every misdirected write is noticed", arguments: [true, false])
+    @Test("every flipped bit and every misdirected write is noticed", .slow, arguments: [true, false])
     func damage(isBitFlip: Bool) {
         var random = SeededGenerator(seed: isBitFlip ? 2 : 3)
         for _ in 0..<2_000 {
@@ -52,7 +53,7 @@ struct DiskTests {
         }
     }
 
-    @Test("a torn write keeps the synced records and a prefix of the rest, and isn't reported as damage")
+    @Test("a torn write keeps the synced records and a prefix of the rest, and isn't reported as damage", .slow)
     func torn() {
         var random = SeededGenerator(seed: 4)
         var cuts = 0

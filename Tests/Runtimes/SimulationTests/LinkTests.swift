@@ -1,6 +1,7 @@
 import ProtocolKit
 import Simulation
 import Testing
+import Tier
 
 @Suite("Simulated links")
 struct LinkTests {
@@ -14,7 +15,7 @@ struct LinkTests {
         return options
     }
 
-    @Test("links behave like TCP: nothing is silently lost, duplicated or reordered")
+    @Test("links behave like TCP: nothing is silently lost, duplicated or reordered", .slow)
     func ordered() throws {
         let summary = try SimulationCampaign.run(TallySystem.self, seeds: 1...40, options: options)
         #expect(summary.passed == 40, "\(summary.failures.first.map { "\($0.seed) \($0.outcome)" } ?? "")")
@@ -23,7 +24,7 @@ struct LinkTests {
     }
 
     @Test(
-        "loss, duplication and reordering are seen by a protocol that numbers its messages",
+        "loss, duplication and reordering are seen by a protocol that numbers its messages", .slow,
         arguments: ["loss", "duplicate", "reorder"])
     func unordered(kind: String) throws {
         var options = options

@@ -1,5 +1,6 @@
 import ProtocolKit
 import Testing
+import Tier
 import Workload
 
 @testable import Simulation
@@ -99,7 +100,7 @@ struct NetworkTests {
         #expect(each > 69 && each < 69 * 1.1, "\(each) ms")
     }
 
-    @Test("a link is limited to its capacity, and a full queue breaks the connection")
+    @Test("a link is limited to its capacity, and a full queue breaks the connection", .slow)
     func capacity() throws {
         var options = SimulationOptions(for: TallySystem.self)
         options.variant = VariantOptions([("streams", "on")])

@@ -10,7 +10,7 @@ struct PhaseTests {
     }
 
     @Test(
-        "a fault-tolerant system passes under every fault, healed for all or for a quorum",
+        "a fault-tolerant system passes under every fault, healed for all or for a quorum", .slow,
         arguments: Tier.sample(1, of: [3, 5]))
     func quorums(nodes: Int) throws {
         var options = SimulationOptions.chaos(for: MarkSystem.self)

@@ -1,6 +1,7 @@
 import ProtocolKit
 import Simulation
 import Testing
+import Tier
 
 @Suite("Reliable links")
 struct ReliableLinkTests {
@@ -11,7 +12,9 @@ struct ReliableLinkTests {
         return options
     }
 
-    @Test("the layer delivers everything once and in order, whatever links and nodes go through", arguments: [2, 3])
+    @Test(
+        "the layer delivers everything once and in order, whatever links and nodes go through", .slow,
+        arguments: [2, 3])
     func layer(nodes: Int) throws {
         var options = options()
         options.nodes = nodes

@@ -1,11 +1,12 @@
 import ProtocolKit
 import Testing
+import Tier
 
 @testable import Simulation
 
 @Suite("Shrinking")
 struct ShrinkTests {
-    @Test("shrinking finds the one crash that a lost snapshot needs among the faults of a chaotic run")
+    @Test("shrinking finds the one crash that a lost snapshot needs among the faults of a chaotic run", .slow)
     func lostSnapshot() throws {
         var options = SimulationOptions.chaos(for: TallySystem.self)
         options.mutation = "forget-snapshot"
@@ -63,7 +64,7 @@ struct ShrinkTests {
         #expect(shrunk.originalFaults == 60)
     }
 
-    @Test("shrinking stays within its replay budget")
+    @Test("shrinking stays within its replay budget", .slow)
     func bounded() throws {
         var options = SimulationOptions.chaos(for: TallySystem.self)
         options.mutation = "forget-snapshot"

@@ -1,6 +1,7 @@
 import ProtocolKit
 import Simulation
 import Testing
+import Tier
 
 @Suite("Simulation")
 struct SimulationTests {
@@ -25,7 +26,7 @@ struct SimulationTests {
         #expect(result.verdicts.first?.verdict.reason?.contains("didn't fit") == true, "\(result.verdicts)")
     }
 
-    @Test("a correct system passes under every fault, and the faults happen", arguments: [1, 2])
+    @Test("a correct system passes under every fault, and the faults happen", .slow, arguments: [1, 2])
     func chaos(nodes: Int) throws {
         var options = SimulationOptions.chaos(for: TallySystem.self)
         options.nodes = nodes

@@ -1,6 +1,7 @@
 @testable import KeyValue
 import ByteCoding
 import Testing
+import Tier
 
 @testable import ProtocolKit
 
@@ -96,7 +97,7 @@ struct KeyValueStoreTests {
         #expect(replica.apply(.increment(key: "m", by: -1)).refusal != nil)
     }
 
-    @Test("appends grow a value up to the bound and not beyond")
+    @Test("appends grow a value up to the bound and not beyond", .slow)
     func append() {
         var replica = Replica()
         #expect(replica.apply(.append(key: "l", value: "ab")) == .integer(2))

@@ -1,6 +1,7 @@
 import ByteCoding
 import ProtocolKit
 import Testing
+import Tier
 import Workload
 
 @testable import KeyValue
@@ -26,7 +27,7 @@ struct LeanServiceTests {
         #expect(lean.map(\.isRead) == plain.map { KeyValueRequest($0).isRead })
     }
 
-    @Test("in its users' operations", arguments: [7, 1_000_000], ["4", "19", "256", "5000", "16..300"])
+    @Test("in its users' operations", .slow, arguments: [7, 1_000_000], ["4", "19", "256", "5000", "16..300"])
     func drawn(keys: Int, sizes: String) throws {
         let options = try options(keys: keys, sizes: sizes)
         var lean = LeanSource(user: 3, users: 8, options: options)

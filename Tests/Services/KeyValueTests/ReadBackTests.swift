@@ -1,6 +1,7 @@
 import ByteCoding
 import ProtocolKit
 import Testing
+import Tier
 import Verification
 import Workload
 
@@ -33,14 +34,14 @@ struct ReadBackTests {
         return judge.verdicts(budgetNanoseconds: .seconds(600))[0].verdict
     }
 
-    @Test("a value that has lost some of its padding is a violation", arguments: ["256", "20..300"])
+    @Test("a value that has lost some of its padding is a violation", .slow, arguments: ["256", "20..300"])
     func truncated(sizes: String) throws {
         #expect(try verdict(sizes: sizes) { $1 } == .correct)
         #expect(try verdict(sizes: sizes) { $1[0..<$1.count - 1] }.isViolated)
     }
 
     @Test(
-        "the loss of the last write, of the last before a failure, or of a thirtieth of the run is a violation",
+        "the loss of the last write, of the last before a failure, or of a thirtieth of the run is a violation", .slow,
         arguments: [4_999...4_999, 2_999...2_999, 1_000...1_166])
     func lost(writes: ClosedRange<Int>) throws {
         #expect(try verdict { writes.contains($0) ? nil : $1 }.isViolated)

@@ -2,6 +2,7 @@ import Foundation
 import ProtocolKit
 import Simulation
 import Testing
+import Tier
 
 @testable import Commit
 
@@ -24,7 +25,7 @@ struct CommitCostTests {
     }
 
     @Test(
-        "two-phase commit: exactly what the papers say",
+        "two-phase commit: exactly what the papers say", .slow,
         arguments: [
             "2pc", "2pc[presumed=nothing]", "2pc[presumed=commit]", "2pc[last-agent=on]", "2pc[acknowledge=at-once]",
             "2pc[presumed=nothing,acknowledge=at-once]", "2pc[presumed=commit,acknowledge=at-once]",
@@ -40,7 +41,7 @@ struct CommitCostTests {
         arguments: ["saga", "saga[first=payees]", "tcc", "outbox"])
     func longLived(variant: String) throws { try Self.check(variant, others: 1) }
 
-    @Test("Paxos Commit matches the paper's formulas, and two-phase commit's for F = 0", arguments: 0...2)
+    @Test("Paxos Commit matches the paper's formulas, and two-phase commit's for F = 0", .slow, arguments: 0...2)
     func paxos(faults: Int) throws {
         for learning in ["leader", "direct"] {
             try Self.check("paxos-commit[faults=\(faults),learn=\(learning)]", others: 2 * faults + 1)

@@ -2,13 +2,14 @@ import Foundation
 import ProtocolKit
 import Simulation
 import Testing
+import Tier
 
 @testable import Commit
 
 @Suite("Commit protocols, simulated")
 struct CommitSimulationTests {
     @Test(
-        "every property holds under faults",
+        "every property holds under faults", .slow,
         arguments: [
             ("2pc", CommitShape.chaos), ("2pc", .crowded), ("2pc", .crashes), ("2pc[locking=no-wait]", .crowded),
             ("2pc[presumed=nothing]", .chaos), ("2pc[presumed=commit]", .chaos), ("2pc[presumed=commit]", .crashes),
@@ -62,7 +63,7 @@ struct CommitSimulationTests {
         #expect(summary.failureCount > 0)
     }
 
-    @Test("a partition breaks three-phase commit, and a few faults are enough")
+    @Test("a partition breaks three-phase commit, and a few faults are enough", .slow)
     func partition() throws {
         var (system, options) = try CommitShape.chaos.options("3pc[timing=any]")
         var rates = FaultRates()

@@ -1,5 +1,6 @@
 import ByteCoding
 import Testing
+import Tier
 
 @testable import Ledgers
 
@@ -29,7 +30,7 @@ struct LedgerCatchUpTests {
     }
 
     @Test(
-        "a checkpoint of several chunks is installed, but not with a forged chunk",
+        "a checkpoint of several chunks is installed, but not with a forged chunk", .slow,
         arguments: SteppedLedger.Rules.allCases)
     func byCheckpoint(rules: SteppedLedger.Rules) throws {
         let ledger = try lagging(rules)

@@ -1,4 +1,5 @@
 import Testing
+import Tier
 
 @testable import Ledgers
 
@@ -30,7 +31,7 @@ struct ViewChangeTests {
     @Test("a block that only the dead leader has decided survives", arguments: SteppedLedger.Rules.allCases)
     func prepared(rules: SteppedLedger.Rules) throws { #expect(try keepsBlock(SteppedLedger(rules))) }
 
-    @Test("a large transaction that waits is repeated rarely", arguments: SteppedLedger.Rules.allCases)
+    @Test("a large transaction that waits is repeated rarely", .slow, arguments: SteppedLedger.Rules.allCases)
     func repeats(rules: SteppedLedger.Rules) throws {
         func repeats(ofBytes bytes: Int) throws -> Int {
             let ledger = try SteppedLedger(rules)

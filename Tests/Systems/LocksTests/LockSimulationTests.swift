@@ -49,7 +49,7 @@ struct LockSimulationTests {
 
     static let seeds: ClosedRange<UInt64> = 1...40
 
-    @Test("every property holds under faults", arguments: Tier.sample(2, of: Shape.allCases))
+    @Test("every property holds under faults", .slow, arguments: Tier.sample(2, of: Shape.allCases))
     func holds(shape: Shape) throws {
         let summary = try SimulationCampaign.run(
             LockServerSystem.self, seeds: Self.seeds, options: shape.options(), workers: 2)
@@ -60,7 +60,7 @@ struct LockSimulationTests {
     }
 
     @Test(
-        "each planted fault is detected",
+        "each planted fault is detected", .slow,
         arguments: [
             ("grant-twice", Shape.overlong), ("tokens-in-memory", .ordinary), ("ignore-owner", .overlong),
             ("lifo", .ordinary), ("no-wait-after-restart", .surviving), ("no-fence", .late),
@@ -81,7 +81,7 @@ struct LockSimulationTests {
         #expect(summary.failures.first?.brokenProperty == mutation.map { _ in "mutual-exclusion" })
     }
 
-    @Test("measured costs equal the declared costs")
+    @Test("measured costs equal the declared costs", .slow)
     func costs() throws {
         let rows = try CostAudit.run(LockServerSystem.self, nodes: [1])
         #expect(rows.map(\.expected.kind) == LockService.kinds)

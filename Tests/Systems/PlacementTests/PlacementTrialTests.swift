@@ -1,5 +1,6 @@
 import ProtocolKit
 import Testing
+import Tier
 import Workload
 
 @testable import Placement
@@ -31,7 +32,7 @@ extension PlacementTrial {
 @Suite("Trials of placement functions")
 struct PlacementTrialTests {
     @Test(
-        "every function of the catalogue meets its guarantees",
+        "every function of the catalogue meets its guarantees", .slow,
         arguments: PlacementCatalogue.entries.map(\.facts.name) + ["ring[vnodes=1]", "maglev[table=1009]"], [2, 30])
     func promises(text: String, nodes: Int) throws {
         var plan = PlacementPlan.small

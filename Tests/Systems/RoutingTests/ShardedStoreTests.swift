@@ -2,13 +2,14 @@ import ByteCoding
 import KeyValue
 import ProtocolKit
 import Testing
+import Tier
 
 @testable import Routing
 
 @Suite("The sharded store")
 struct ShardedStoreTests {
     @Test(
-        "a change moves exactly the copies that differ, at the transfer rate, and the old ones are dropped",
+        "a change moves exactly the copies that differ, at the transfer rate, and the old ones are dropped", .slow,
         arguments: ["modulo", "ring", "jump", "maglev", "slots", "anchor"],
         [OperatorOrder.join(NodeID(5)), .leave(NodeID(4))])
     func moves(placement: String, order: OperatorOrder) throws {

@@ -3,6 +3,7 @@ import Isolation
 import ProtocolKit
 import Simulation
 import Testing
+import Tier
 import Transactions
 
 @Suite("Transactional stores in the simulator")
@@ -26,7 +27,7 @@ struct StoreSimulationTests {
         return (system, options)
     }
 
-    @Test("under faults each keeps its level, makes progress and leaves no lock", arguments: variants, [1, 4])
+    @Test("under faults each keeps its level, makes progress and leaves no lock", .slow, arguments: variants, [1, 4])
     func faults(variant: String, nodes: Int) throws {
         let (system, options) = try setting(variant, ["nodes \(nodes)", "operations 100"])
         let summary = try SimulationCampaign.run(system, seeds: 1...Self.seeds, options: options)
@@ -51,7 +52,7 @@ struct StoreSimulationTests {
     }
 
     @Test(
-        "transfers and audits cost exactly what is declared", arguments: variants,
+        "transfers and audits cost exactly what is declared", .slow, arguments: variants,
         [1, 2, 4])
     func costs(variant: String, nodes: Int) throws {
         let (system, options) = try setting(variant, [])

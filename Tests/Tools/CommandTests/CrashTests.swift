@@ -17,7 +17,7 @@ import Workload
 
 @Suite("When the power fails in all node processes at once", .takingTurns, .serialized)
 struct CrashTests {
-    @Test("again and again, nothing acknowledged is lost and nothing is applied twice")
+    @Test("again and again, nothing acknowledged is lost and nothing is applied twice", .slow)
     func survives() async throws {
         let cuts = Tier.isAll ? 20 : 6
         let outcome = try await CrashRun(cuts: cuts, seed: 7, skipsSync: false).run()

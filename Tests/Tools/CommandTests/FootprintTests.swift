@@ -4,7 +4,7 @@ import Tier
 @Suite("What a dry run says about running servers", .takingTurns)
 struct FootprintTests {
     @Test(
-        "it names the data, its size and its removal, and asks no server",
+        "it names the data, its size and its removal, and asks no server", .slow,
         arguments: [
             ("--connect 127.0.0.1:1", "up to 1000 keys under coordbench:????????:, about", "each key by its name"),
             ("--connect rediss://127.0.0.1:1", "up to 1000 keys", "each key by its name"),

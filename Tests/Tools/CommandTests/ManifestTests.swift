@@ -46,7 +46,7 @@ struct ManifestTests {
     }
 
     /// The build catches only some of these errors, depending on the build order.
-    @Test("every target declares the targets that it imports, and no others, and is rebuilt after all below it")
+    @Test("every target declares the targets that it imports, and no others, and is rebuilt after all below it", .slow)
     func imports() async throws {
         let targets = try await targets()
         let names = Set(targets.map(\.name))

@@ -82,7 +82,7 @@ struct PlanningTests {
         }
     }
 
-    @Test("every scenario of the repository can be planned, and the default one takes at most three minutes")
+    @Test("every scenario of the repository can be planned, and the default one takes at most three minutes", .slow)
     func scenarios() async throws {
         let folder = Command.package.appendingPathComponent("Benchmarks/Scenarios")
         let files = try FileManager.default.contentsOfDirectory(atPath: folder.path).filter { $0.hasSuffix(".yaml") }

@@ -4,7 +4,7 @@ import Tier
 
 @Suite("Printing a report", .takingTurns)
 struct ReportTests {
-    @Test("into a closed pipe is not an error, and a locale without UTF-8 gets ASCII")
+    @Test("into a closed pipe is not an error, and a locale without UTF-8 gets ASCII", .slow)
     func surroundings() async throws {
         try await TemporaryFolder.with { folder in
             let run = try await Command.run(

@@ -36,7 +36,7 @@ struct ResultsTests {
         }
     }
 
-    @Test("concurrent runs get separate folders, and a refused run changes nothing")
+    @Test("concurrent runs get separate folders, and a refused run changes nothing", .slow)
     func ownFolders() async throws {
         try await TemporaryFolder.with { folder in
             let quick = ["COORDBENCH_QUICK": "1"]

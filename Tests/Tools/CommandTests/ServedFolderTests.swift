@@ -60,7 +60,9 @@ struct ServedFolderTests {
         }
     }
 
-    @Test("a served folder can be served again at once after the server was killed, with all that was acknowledged")
+    @Test(
+        "a served folder can be served again at once after the server was killed, with all that was acknowledged", .slow
+    )
     func afterKill() async throws {
         try await TemporaryFolder.with { folder in
             let arguments = ["raft", "--data", folder.path]

@@ -62,7 +62,7 @@ struct ServedTests {
         }
     }
 
-    @Test("a run on a used server checks only this run's writes, ignoring existing data")
+    @Test("a run on a used server checks only this run's writes, ignoring existing data", .slow)
     func usedBefore() async throws {
         try await ServedCluster.with(["unreplicated", "--durability", "memory", "--isolation", "shared"]) { address in
             try await TemporaryFolder.with { folder in

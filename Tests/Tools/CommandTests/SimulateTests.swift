@@ -35,7 +35,7 @@ struct SimulateTests {
         #expect(means[1] > 10 * means[0])
     }
 
-    @Test("simulate prints a failure's smallest schedule, and its command fails in the same way, with a trace")
+    @Test("simulate prints a failure's smallest schedule, and its command fails in the same way, with a trace", .slow)
     func shrinks() async throws {
         let found = try await Command.run([
             "simulate", "unreplicated", "--mutation", "announce-before-sync", "--seeds", "1..40", "--keys", "2",
@@ -153,7 +153,7 @@ struct SimulateTests {
         #expect(!rows.isEmpty && rows.allSatisfy { $0["nodes"] as? Int == 9 }, "\(result.testDescription)")
     }
 
-    @Test("a failure in a planted fault's circumstances is replayed by its command, and flags override them")
+    @Test("a failure in a planted fault's circumstances is replayed by its command, and flags override them", .slow)
     func circumstances() async throws {
         let found = try await Command.run([
             "simulate", "multi-paxos", "--mutation", "accept-below-promise", "--operations", "20", "--with",

@@ -3,6 +3,7 @@ import FuzzTargets
 import Measurement
 import ProtocolKit
 import Testing
+import Tier
 
 @Suite("Fuzz targets")
 struct FuzzTargetTests {
@@ -11,7 +12,7 @@ struct FuzzTargetTests {
         ProcessInfo.processInfo.environment["COORDBENCH_FUZZ_INPUTS"].flatMap { Int($0) } ?? 200
     }
 
-    @Test("no reader traps, reads beyond its input, takes too long or changes a value, whatever the bytes are")
+    @Test("no reader traps, reads beyond its input, takes too long or changes a value, whatever the bytes are", .slow)
     func shortForm() async throws {
         await #expect(processExitsWith: .success) {
             try ShortFuzz(changes: FuzzTargetTests.changes).run(FuzzTarget.all)

@@ -2,6 +2,7 @@ import Glibc
 import Harness
 import Statistics
 import Testing
+import Tier
 import Workload
 
 @testable import Analysis
@@ -109,7 +110,7 @@ struct ComparisonErrorRateTests {
         #expect(caught >= 52 && caught <= 75, "\(caught) of \(runs)")
     }
 
-    @Test("would break the level if the control were averaged into the reference")
+    @Test("would break the level if the control were averaged into the reference", .slow)
     func skewedReference() {
         // This is why the control is only a check. The case: exponential noise, one-sided 1 %, 60 pairs.
         var generator = SeededGenerator(seed: 6)

@@ -26,7 +26,7 @@ struct InterleavingTests {
     }
 
     @Test(
-        "each trial gets one record of its whole window, with a throughput for each block",
+        "each trial gets one record of its whole window, with a throughput for each block", .slow,
         arguments: Tier.sample(
             1, of: ["[unreplicated, raft], isolation: shared, clients: 2", "[mcs, ttas], clients: 2"]))
     func measured(systems: String) async throws {

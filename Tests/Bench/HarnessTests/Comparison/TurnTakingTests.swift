@@ -32,7 +32,7 @@ struct TurnTakingTests {
     }
 
     @Test(
-        "trials are measured for their whole windows, judged over all turns, and cleaned up",
+        "trials are measured for their whole windows, judged over all turns, and cleaned up", .slow,
         arguments: Tier.sample(
             2,
             of: [
@@ -61,7 +61,7 @@ struct TurnTakingTests {
         }
     }
 
-    @Test("an operation left over from a turn counts once, even if it is answered later")
+    @Test("an operation left over from a turn counts once, even if it is answered later", .slow)
     func leftOver() async throws {
         let plans = try Self.plan("unreplicated", "duration: 200ms, warm-up: 0s, rate: 1M, timeout: 200ms")
         let (records, _) = try await Self.run(plans, turn: 100_000_000)

@@ -113,7 +113,7 @@ struct SplitLoadTests {
     }
 
     @Test(
-        "threads give one record and one verdict, in pieces",
+        "threads give one record and one verdict, in pieces", .slow,
         arguments: ["unreplicated, key-count: 20", "lock-server, key-count: 2, hold: 2ms", "2pc, key-count: 6"])
     func threads(system: String) async throws {
         let record = try await Self.run("duration: 500ms, systems: \(system)", piece: 20)
@@ -123,7 +123,7 @@ struct SplitLoadTests {
         #expect(record.completedPerClient.allSatisfy { $0 > 0 })
     }
 
-    @Test("threads offer exactly the schedule and the requests of one")
+    @Test("threads offer exactly the schedule and the requests of one", .slow)
     func exact() async throws {
         #expect(
             try await Self.run("systems: unreplicated, duration: 300ms, rate: 1000, arrival: constant").arrivals.offered

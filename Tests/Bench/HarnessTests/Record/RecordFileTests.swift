@@ -3,6 +3,7 @@ import Harness
 import Measurement
 import Records
 import Testing
+import Tier
 import Verification
 
 @Suite struct RecordFileTests {
@@ -51,7 +52,7 @@ import Verification
         #expect(RecordError.truncated(path: "t/003.json").description.contains("t/003.json is truncated"))
     }
 
-    @Test("a damaged byte never traps, and some damage is reported") func damaged() throws {
+    @Test("a damaged byte never traps, and some damage is reported", .slow) func damaged() throws {
         let bytes = try RecordExamples.record().encoded()
         var told = 0
         for position in stride(from: 0, to: bytes.count, by: 97) {

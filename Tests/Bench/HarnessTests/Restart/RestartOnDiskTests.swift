@@ -13,7 +13,7 @@ import Workload
 
 @Suite("A restart of all nodes with real logs", .takingTurns, .serialized)
 struct RestartOnDiskTests {
-    @Test("all state on disk survives a restart", arguments: Tier.sample(5, of: RestartTests.subjects))
+    @Test("all state on disk survives a restart", .slow, arguments: Tier.sample(5, of: RestartTests.subjects))
     func keepsState(subject: RestartTests.Subject) async throws {
         let findings = try await onThread {
             let folder = ScratchFolder()

@@ -39,7 +39,7 @@ struct RestartTests {
         ]
     }()
 
-    @Test("all state survives a simulated restart", arguments: Tier.sample(11, of: subjects))
+    @Test("all state survives a simulated restart", .slow, arguments: Tier.sample(11, of: subjects))
     func keepsState(subject: Subject) throws {
         var runs = RestartRuns(subject: subject, variant: try Variant(parsing: subject.variant))
         ClusterFamilies.register(in: &runs)

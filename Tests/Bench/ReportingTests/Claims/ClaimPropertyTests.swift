@@ -97,7 +97,7 @@ struct ClaimPropertyTests {
     }
 
     @Test(
-        "every figure is in its system's row of a table, with the same bound",
+        "every figure is in its system's row of a table, with the same bound", .slow,
         arguments: Tier.sample(20, of: Array(seeds)))
     func figures(seed: UInt64) throws {
         let records = try Self.draw(seed)
@@ -114,7 +114,7 @@ struct ClaimPropertyTests {
         }
     }
 
-    @Test("a winner ran in turns, is sound, and has the highest throughput of the sound rows", arguments: seeds)
+    @Test("a winner ran in turns, is sound, and has the highest throughput of the sound rows", .slow, arguments: seeds)
     func winners(seed: UInt64) throws {
         let records = try Self.draw(seed)
         func isSound(_ name: String) -> Bool {
@@ -165,7 +165,7 @@ struct ClaimPropertyTests {
         }
     }
 
-    @Test("the drawn runs make every kind of claim")
+    @Test("the drawn runs make every kind of claim", .slow)
     func coverage() throws {
         let text = try Self.seeds.flatMap { try Self.draw($0).sentences }.joined(separator: "\n")
         for words in [

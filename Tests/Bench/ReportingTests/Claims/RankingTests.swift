@@ -1,6 +1,7 @@
 import Measurement
 import Records
 import Testing
+import Tier
 import Workload
 
 @testable import Reporting
@@ -95,7 +96,7 @@ struct RankingTests {
             ])
     }
 
-    @Test("equal systems with start-to-start noise get a winner in at most 1 % of runs", arguments: [2, 3, 9])
+    @Test("equal systems with start-to-start noise get a winner in at most 1 % of runs", .slow, arguments: [2, 3, 9])
     func falseWinners(systems: Int) {
         var random = SeededGenerator(seed: UInt64(systems))
         let winners = (0..<200).count { _ in

@@ -5,6 +5,7 @@ import ProtocolKit
 import Records
 import Systems
 import Testing
+import Tier
 import Verification
 import Workload
 
@@ -40,7 +41,7 @@ struct ScenarioLayoutTests {
         }
     }
 
-    @Test("no line is too wide, every board has its answer, and no two labels are equal", arguments: names)
+    @Test("no line is too wide, every board has its answer, and no two labels are equal", .slow, arguments: names)
     func fits(name: String) throws {
         let records = try Self.records(of: name)
         let boards = records.boards

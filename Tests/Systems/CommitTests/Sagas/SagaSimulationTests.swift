@@ -1,5 +1,6 @@
 import ProtocolKit
 import Testing
+import Tier
 
 @testable import Banking
 @testable import Commit
@@ -34,7 +35,7 @@ struct SagaSimulationTests {
         #expect(result.answered > 120 && result.indeterminate < 30, "\(result.answered), \(result.indeterminate)")
     }
 
-    @Test("audits see money in flight, from which the judge derives the time in flight")
+    @Test("audits see money in flight, from which the judge derives the time in flight", .slow)
     func dirtyReads() throws {
         // A message takes 1 ms and a sync almost no time. Money is in flight between the payer's step and the payee's:
         // 2 ms via the coordinator, or 1 ms with the outbox.

@@ -8,7 +8,7 @@ import Tier
 @Suite("Every protocol")
 struct EveryProtocolTests {
     @Test(
-        "every protocol is safe under all faults and live once they are healed",
+        "every protocol is safe under all faults and live once they are healed", .slow,
         arguments: Tier.sample(16, of: Subject.all.flatMap(\.survivors)))
     func survives(trial: Subject.Trial) throws {
         let (system, seeds) = (trial.subject.system, seedRange(trial.subject.seeds))
@@ -24,7 +24,7 @@ struct EveryProtocolTests {
         }
     }
 
-    @Test("every protocol answers every operation and keeps its leader without faults", arguments: Subject.all)
+    @Test("every protocol answers every operation and keeps its leader without faults", .slow, arguments: Subject.all)
     func undisturbed(subject: Subject) throws {
         let options = SimulationOptions(for: subject.system)
         let summary = try SimulationCampaign.run(subject.system, seeds: 1...2, options: options)
@@ -34,7 +34,7 @@ struct EveryProtocolTests {
     }
 
     @Test(
-        "every protocol has exactly the operation costs stated in its paper",
+        "every protocol has exactly the operation costs stated in its paper", .slow,
         arguments: Tier.sample(14, of: Subject.all.flatMap(\.audits)))
     func costs(trial: Subject.Trial) throws {
         let variant = try Variant(parsing: trial.variant).options
@@ -58,7 +58,7 @@ struct EveryProtocolTests {
     }
 
     @Test(
-        "every protocol fails a check when a planted fault is enabled",
+        "every protocol fails a check when a planted fault is enabled", .slow,
         arguments: Tier.sample(27, of: Subject.all.flatMap(\.planted)))
     func caught(planted: Subject.Planted) throws {
         try planted.ordeal.expectCatch(of: planted.fault, by: planted.properties)

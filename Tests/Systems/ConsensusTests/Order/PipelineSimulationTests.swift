@@ -42,7 +42,7 @@ struct PipelineSimulationTests {
     }
 
     @Test(
-        "a connection's order is kept under all faults",
+        "a connection's order is kept under all faults", .slow,
         arguments: Tier.sample(
             6,
             of: [
@@ -59,7 +59,7 @@ struct PipelineSimulationTests {
 
     /// An asynchronous primary loses writes on failover, and Dynamo's quorums needn't intersect while nodes are down.
     @Test(
-        "a connection's order is kept in fault-free runs of systems that may lose writes",
+        "a connection's order is kept in fault-free runs of systems that may lose writes", .slow,
         arguments: [
             "primary-backup[mode=async]", "primary-backup[mode=async,reads=lease]", "dynamo", "dynamo[r=1,w=3]",
             "dynamo[conflicts=version-vectors]", "dynamo[n=2]",
@@ -70,7 +70,7 @@ struct PipelineSimulationTests {
     }
 
     @Test(
-        "a connection's order is reported as violated if reads don't wait for earlier writes",
+        "a connection's order is reported as violated if reads don't wait for earlier writes", .slow,
         arguments: [
             "raft", "raft[reads=lease]", "primary-backup", "multi-paxos[reads=read-index]", "zab", "abd", "voting",
         ])

@@ -1,12 +1,13 @@
 import ProtocolKit
 import Simulation
 import Testing
+import Tier
 
 @testable import Consensus
 
 @Suite("Primary-backup in the simulator")
 struct PrimaryBackupSimulationTests {
-    @Test("the asynchronous form loses acknowledged writes in a failover, which two dozen seeds show")
+    @Test("the asynchronous form loses acknowledged writes in a failover, which two dozen seeds show", .slow)
     func asynchronousLoses() throws {
         var options = SimulationOptions.chaos(for: PrimaryBackupSystem.self)
         options.variant = VariantOptions([("mode", "async")])

@@ -1,12 +1,13 @@
 import ProtocolKit
 import Simulation
 import Testing
+import Tier
 
 @testable import Consensus
 
 @Suite("Raft in the simulator")
 struct RaftSimulationTests {
-    @Test("Raft is safe and live under constant membership changes and leadership transfers")
+    @Test("Raft is safe and live under constant membership changes and leadership transfers", .slow)
     func operated() throws {
         var options = SimulationOptions.chaos(for: OperatedRaft.self)
         options.variant = try Variant(parsing: "raft[voters=3,operator-ms=20]").options

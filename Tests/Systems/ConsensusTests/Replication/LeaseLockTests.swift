@@ -1,6 +1,7 @@
 import ProtocolKit
 import Simulation
 import Testing
+import Tier
 
 @testable import Consensus
 
@@ -72,7 +73,7 @@ struct LeaseLockTests {
         #expect(notices(cluster) == [[ConnectionID(2)], [ConnectionID(3)], []])
     }
 
-    @Test("every user gets its turn under all faults, by time alone")
+    @Test("every user gets its turn under all faults, by time alone", .slow)
     func survives() throws {
         var options = SimulationOptions.chaos(for: LeaseLockSystem.self)
         options.operations = 60

@@ -3,6 +3,7 @@ import Locks
 import ProtocolKit
 import Simulation
 import Testing
+import Tier
 import Workload
 
 @testable import LockServices
@@ -47,7 +48,7 @@ struct RaftLockSimulationTests {
         }
     }
 
-    @Test("every property holds under faults", arguments: Shape.allCases)
+    @Test("every property holds under faults", .slow, arguments: Shape.allCases)
     func holds(shape: Shape) throws {
         let summary = try SimulationCampaign.run(RaftLockSystem.self, seeds: seeds, options: try shape.options())
         #expect(summary.failureCount == 0, "\(summary.failures.first.map { "seed \($0.seed): \($0.outcome)" } ?? "")")
@@ -56,7 +57,7 @@ struct RaftLockSimulationTests {
     }
 
     @Test(
-        "each planted fault is detected",
+        "each planted fault is detected", .slow,
         arguments: [
             ("counted-tokens", Shape.overlong), ("lease-from-request", .overlong), ("anyone-releases", .overlong),
             ("waits-outlive-sessions", .overlong), ("last-first", .overlong), ("no-fence", .overlong),
@@ -67,7 +68,7 @@ struct RaftLockSimulationTests {
         #expect(summary.failureCount > 0, "\(name) survived \(summary.seeds) seeds")
     }
 
-    @Test("measured costs equal the declared costs")
+    @Test("measured costs equal the declared costs", .slow)
     func costs() throws {
         let rows = try CostAudit.run(RaftLockSystem.self, nodes: [1, 3, 5])
         #expect(rows.count == 3 * LockService.kinds.count)

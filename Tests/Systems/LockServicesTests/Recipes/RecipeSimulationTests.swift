@@ -3,6 +3,7 @@ import Locks
 import ProtocolKit
 import Simulation
 import Testing
+import Tier
 
 @testable import LockServices
 
@@ -82,7 +83,7 @@ struct RecipeSimulationTests {
         ("no-fence", .paused),
     ]
 
-    @Test("every property holds under node, link and client faults", arguments: Recipe.allCases, Shape.allCases)
+    @Test("every property holds under node, link and client faults", .slow, arguments: Recipe.allCases, Shape.allCases)
     func holds(recipe: Recipe, shape: Shape) throws {
         let system = recipe.system
         let summary = try SimulationCampaign.run(
@@ -94,7 +95,7 @@ struct RecipeSimulationTests {
         if shape == .paused { #expect(summary.coverage.clientsPaused > 0 && summary.coverage.clientsCrashed > 0) }
     }
 
-    @Test("each planted fault is caught", arguments: Recipe.allCases, faults)
+    @Test("each planted fault is caught", .slow, arguments: Recipe.allCases, faults)
     func catches(recipe: Recipe, fault: (name: String, shape: Shape)) throws {
         let system = recipe.system
         let summary = try SimulationCampaign.run(
@@ -109,7 +110,7 @@ struct RecipeSimulationTests {
         #expect(recipe.system.descriptor.mutations.map(\.name).sorted() == Self.faults.map(\.name).sorted())
     }
 
-    @Test("measured costs equal the declared costs", arguments: Recipe.allCases)
+    @Test("measured costs equal the declared costs", .slow, arguments: Recipe.allCases)
     func costs(recipe: Recipe) throws {
         let rows = try CostAudit.run(recipe.system, nodes: [1, 3, 5])
         #expect(rows.count == 9)

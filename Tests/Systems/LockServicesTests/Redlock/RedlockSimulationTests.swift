@@ -3,6 +3,7 @@ import Locks
 import ProtocolKit
 import Simulation
 import Testing
+import Tier
 
 @testable import LockServices
 @testable import Redlock
@@ -60,10 +61,10 @@ struct RedlockSimulationTests {
         if shape != .splitting { #expect(summary.coverage.crashes > 0 && summary.coverage.clientsPaused > 0) }
     }
 
-    @Test("Redlock keeps its promise under faults", arguments: RedlockShape.allCases)
+    @Test("Redlock keeps its promise under faults", .slow, arguments: RedlockShape.allCases)
     func redlock(shape: RedlockShape) throws { try keeps(RedlockSystem.self, shape) }
 
-    @Test("the lock on one server keeps its promise under faults", arguments: RedlockShape.allCases)
+    @Test("the lock on one server keeps its promise under faults", .slow, arguments: RedlockShape.allCases)
     func redisLock(shape: RedlockShape) throws { try keeps(RedisLockSystem.self, shape) }
 
     private func notices<System: RedisLocks>(_ system: System.Type, _ mutation: String, _ shape: RedlockShape) throws {
@@ -74,7 +75,7 @@ struct RedlockSimulationTests {
     }
 
     @Test(
-        "each fault planted in Redlock is detected",
+        "each fault planted in Redlock is detected", .slow,
         arguments: [
             ("delete-unchecked", RedlockShape.overlong), ("full-validity", .overlong), ("half-quorum", .ordinary),
             ("no-release", .splitting),
@@ -92,7 +93,7 @@ struct RedlockSimulationTests {
         #expect(RedisLockSystem.descriptor.mutations.count == 2)
     }
 
-    @Test("measured costs equal the declared costs", arguments: ["delay", "log"])
+    @Test("measured costs equal the declared costs", .slow, arguments: ["delay", "log"])
     func costs(restart: String) throws {
         let variant = VariantOptions([("restart", restart)])
         var rows = try CostAudit.run(RedlockSystem.self, variant: variant, nodes: [3, 5, 7])

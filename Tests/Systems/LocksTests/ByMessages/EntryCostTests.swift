@@ -115,7 +115,7 @@ struct EntryCostTests {
         return Double(bench.messages) / Double(bench.entries.count)
     }
 
-    @Test("the cost stays within its bound under contention", arguments: Tier.sample(2, of: [UInt64](1...5)))
+    @Test("the cost stays within its bound under contention", .slow, arguments: Tier.sample(2, of: [UInt64](1...5)))
     func contention(seed: UInt64) {
         for busy in [2, 5, 9] {
             func cost<Algorithm: MutualExclusion>(_ make: (Int) -> Algorithm) -> Double {

@@ -2,6 +2,7 @@ import Foundation
 import ProtocolKit
 import Simulation
 import Testing
+import Tier
 
 @testable import Locks
 
@@ -41,7 +42,7 @@ struct MessageLockSimulationTests {
         Subject(SuzukiKasamiSystem.self, nodes: 3), Subject(RaymondSystem.self, nodes: 5),
     ]
 
-    @Test("mutual exclusion holds, and every waiting user eventually enters", arguments: subjects)
+    @Test("mutual exclusion holds, and every waiting user eventually enters", .slow, arguments: subjects)
     func holds(subject: Subject) throws {
         let summary = try SimulationCampaign.run(
             subject.system, seeds: 1...seedCount, options: subject.options(), workers: 2)
@@ -54,14 +55,14 @@ struct MessageLockSimulationTests {
     /// Every planted fault of every system.
     static let faults = subjects.flatMap { subject in subject.system.descriptor.mutations.map { (subject, $0.name) } }
 
-    @Test("every planted fault is detected", arguments: faults)
+    @Test("every planted fault is detected", .slow, arguments: faults)
     func mutation(subject: Subject, name: String) throws {
         let summary = try SimulationCampaign.run(
             subject.system, seeds: 1...100, options: subject.options(mutation: name), workers: 2, stopsAtFailure: true)
         #expect(summary.failureCount > 0, "\(name) survived \(summary.seeds) seeds")
     }
 
-    @Test("an entry costs exactly what the paper says", arguments: subjects)
+    @Test("an entry costs exactly what the paper says", .slow, arguments: subjects)
     func costs(subject: Subject) throws {
         let squares = subject.system.descriptor.name == "maekawa"
         let rows = try CostAudit.run(subject.system, nodes: squares ? [4, 9, 16] : [2, 3, 5, 7])

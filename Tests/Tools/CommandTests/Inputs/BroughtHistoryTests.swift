@@ -63,7 +63,7 @@ struct BroughtHistoryTests {
         (edn("0 invoke txn [[:r 1 nil]]"), "", 65, "transactions"),
     ]
 
-    @Test("nothing that could change a verdict is skipped or assumed in silence", arguments: samples)
+    @Test("nothing that could change a verdict is skipped or assumed in silence", .slow, arguments: samples)
     func verdicts(history: String, flags: String, status: Int32, words: String) async throws {
         let model = flags.hasPrefix("--model") ? "" : "--model cas-register"
         let result = try await Command.script("coordbench check h \(model) \(flags)", files: ["h": history])

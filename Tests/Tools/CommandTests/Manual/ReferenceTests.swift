@@ -39,7 +39,7 @@ struct ReferenceTests {
 
     private func block(_ text: String) -> String { "```text\n\(text)\n```" }
 
-    @Test("the page of commands has the help of each")
+    @Test("the page of commands has the help of each", .slow)
     func commands() async throws {
         var names: [[String]] = []
         for command in Coordbench.configuration.subcommands {
