@@ -42,4 +42,9 @@ extension KeyValueSource: RewritingSource {
         let key = KeyValueNaming.key(.register, place, prefix: options.prefixBytes)
         return .put(key: key, value: LoadValues(options, users: users).sample(firstRewriteSample + serial))
     }
+
+    package static func showsRewrite(_ result: any Sendable, users: Int) -> Bool {
+        guard case .value(let value)? = result as? KeyValueResponse else { return false }
+        return LoadValues.sampleNumber(of: value).map { $0 > firstRewriteSample } == true
+    }
 }

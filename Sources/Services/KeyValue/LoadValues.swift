@@ -6,6 +6,7 @@ import Workload
 /// The values of a load, for a driver whose servers take only small numbers or may cut a value short.
 package struct LoadValues: Sendable {
     private static let serialBits: UInt64 = 36
+    private static let firstSample: UInt64 = 1_000_000
     private static let loader = UInt64(KeyValueSource.loader + 1)
 
     private let sizes: SizeDistribution
@@ -17,7 +18,16 @@ package struct LoadValues: Sendable {
     }
 
     /// A value like the load's that the load never writes.
-    package func sample(_ number: Int) -> Bytes { value(Self.loader << Self.serialBits + 1_000_000 + UInt64(number)) }
+    package func sample(_ number: Int) -> Bytes {
+        value(Self.loader << Self.serialBits + Self.firstSample + UInt64(number))
+    }
+
+    /// The number with which ``sample(_:)`` gives a value; nil for any other value.
+    static func sampleNumber(of value: Bytes) -> Int? {
+        let identity = KeyValueNaming.identity(ofWritten: value)
+        let first = loader << serialBits + firstSample
+        return isPreloaded(identity) && identity >= first ? Int(identity - first) : nil
+    }
 
     /// Whether a value was written beside the load, and not by one of its users.
     static func isPreloaded(_ identity: UInt64) -> Bool { identity >> serialBits == loader }

@@ -48,7 +48,7 @@ public struct TransactionJudge: HistoryJudge {
         count += 1
         piece.add(plan, completion, user: user, during: (sent, received))
         guard case .answered(let result) = completion else { return }
-        if !plan.isScan { attempts.add(result, isLong: plan.kind == .long) }
+        if !plan.isScan, !plan.isLastCheck { attempts.add(result, isLong: plan.kind == .long) }
         if result.isCommitted { audits.add(plan, result.answers, user: user, during: (sent, received)) }
     }
 

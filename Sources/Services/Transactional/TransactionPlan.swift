@@ -33,6 +33,8 @@ public struct TransactionPlan: Sendable {
     var amount: Int64 = 0
     /// Whether it reads keys for the judge, outside the load.
     var isScan = false
+    /// Whether it writes a key once more after faults, or reads that back.
+    var isLastCheck = false
 
     /// The unique number that a step writes or appends in an attempt.
     func mark(ofStep step: Int, attempt: Int) -> Int64 {

@@ -146,6 +146,9 @@ extension TransactionSource: RewritingSource {
             // An audit reads a whole branch.
             let unit = Int64(space == .account ? TransactionService.partitions : 1)
             return keys.flatMap { scans(of: Array($0 / unit * unit..<$0 / unit * unit + unit), in: space) }
+        }.map { scan in
+            // As a scan it would replace the final read, and hide the writes that the servers have lost.
+            TransactionPlan(kind: scan.kind, steps: scan.steps, isLastCheck: true)
         }
     }
 
@@ -158,9 +161,15 @@ extension TransactionSource: RewritingSource {
             }
             var plan = rewrite(of: keys.lowerBound + Int64(place), in: space)
             plan.origin = (users, serial)
+            plan.isLastCheck = true
             return plan
         }
         preconditionFailure("each place has its read")
+    }
+
+    package static func showsRewrite(_ result: any Sendable, users: Int) -> Bool {
+        let answers = (result as? TransactionResult)?.answers ?? []
+        return answers.contains { $0.elements.contains { WriteMark($0).user == users } }
     }
 
     private static func rewrittenKeys(_ options: WorkloadOptions) -> [(KeySpace, Range<Int64>)] {

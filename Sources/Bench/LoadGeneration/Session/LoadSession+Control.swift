@@ -94,7 +94,9 @@ extension LoadSession {
         guard count > 0 else { return end(now) }
         read(count, retrying: true) { [unowned self] in
             guard phase == .epilogue, !scripts.lacksAnswers else { return endRewriting(hasFailed: true) }
-            read(service.prepare(.readsBack), retrying: true) { [unowned self] in awaitConvergence() }
+            read(service.prepare(.readsBack), retrying: true) { [unowned self] in
+                if scripts.lacksAnswers { endRewriting(hasFailed: true) } else { awaitConvergence() }
+            }
         }
     }
 

@@ -16,7 +16,7 @@ final class ScriptRunner {
         case epilogue
         /// Each key is written once more after faults.
         case rewrites
-        /// The same clients read those keys.
+        /// The same clients read those keys, until they find the new values.
         case readsBack
     }
 

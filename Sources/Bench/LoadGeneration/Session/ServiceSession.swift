@@ -61,8 +61,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     private var unrecorded: ContiguousArray<Ended> = []
     private var droppedSource: ProvidedService.Source?
     private var scripted: [Operation] = []
-    /// Whether each attempt of the script is a new write, to the key of the read at its place.
-    private var isRewriting = false
+    private var part = ScriptRunner.Part.prologue
     var firstScriptClient = 0
     private let promise: any ServicePromise
     /// Nil unless this generator puts the promise at stake in faults.
@@ -224,6 +223,10 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         if session.phase == .epilogue, case .answered(let result) = completion, ProvidedService.isAborted(result) {
             ending = .failed(.overloaded)
         }
+        // Most promises allow an old value for a while, so the read is repeated.
+        if part == .readsBack, case .answered(let result) = completion, side?.showsRewrite(result) == false {
+            ending = .failed(.overloaded)
+        }
         if session.phase == .prologue, !ending.hasFailed { session.load.mayHaveWritten = true }
         session.scripts.ended(id, ending, at: now) { place, sent in
             let note = ProvidedService.note(of: scripted[place])
@@ -249,7 +252,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
 
     func prepare(_ part: ScriptRunner.Part) -> Int {
         let staked = stakedWrites?.placed ?? []
-        isRewriting = part == .rewrites
+        self.part = part
         scripted =
             switch part {
             case .prologue: staked.map { $0.write } + ProvidedService.Source.prologue(options: plan.workload)
@@ -264,7 +267,8 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     func makeLockVisits() -> LockVisits? { side?.makeLockVisits() }
 
     func sendScripted(_ place: Int, _ id: OperationID, at now: UInt64) {
-        if isRewriting, let side { scripted[place] = side.rewrite(at: place) }
+        // Each attempt is a new write, to the key of the read at its place.
+        if part == .rewrites, let side { scripted[place] = side.rewrite(at: place) }
         invoke(client(ofScripted: place), id, scripted[place], now)
     }
 

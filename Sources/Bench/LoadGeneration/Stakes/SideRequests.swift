@@ -85,6 +85,11 @@ final class SideRequests<ProvidedService: Service> {
         return write
     }
 
+    func showsRewrite(_ result: ProvidedService.Result) -> Bool {
+        let source = ProvidedService.Source.self as? any RewritingSource.Type
+        return source?.showsRewrite(result, users: session.plan.clients * session.plan.inFlight) == true
+    }
+
     /// Nil if the service has no locks.
     @inline(never) @_semantics("optimize.sil.specialize.generic.never")
     func makeLockVisits() -> LockVisits? {

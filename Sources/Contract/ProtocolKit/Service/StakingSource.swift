@@ -32,4 +32,7 @@ package protocol RewritingSource: OperationSource {
     ///   - serial: differs from call to call, and makes the value unique.
     ///   - users: the number of the load's users.
     static func rewrite(at place: Int, serial: Int, users: Int, options: WorkloadOptions) -> Operation
+
+    /// Whether the result of one of those reads has the value of such a write.
+    static func showsRewrite(_ result: any Sendable, users: Int) -> Bool
 }
