@@ -49,9 +49,10 @@ struct SlowSurroundingsTests {
             let summary = try await Self.simulate([
                 system, "--durability", durability.rawValue, "--fault", "@100ms kill \(node); @300ms restart \(node)",
             ])
-            // Only a node that has forgotten its state may keep the system from showing anything.
+            // Only a node that has forgotten its state, or that must stay down, may keep the system from showing anything.
             let hasLog = durability != .memory && entry.system.usesDisk
-            #expect(summary.unknownCount == 0 || !hasLog, "\(durability): \(summary.unknown.map(\.outcome))")
+            let unexplained = summary.unknown.filter { !"\($0.outcome)".contains("stays down") }
+            #expect(unexplained.isEmpty || !hasLog, "\(durability): \(unexplained.map(\.outcome))")
             for failure in summary.failures {
                 #expect("\(failure.outcome)".contains("outside the system's fault model"), "\(durability)")
                 #expect(durability == .memory || failure.breach?.contains("stays down") == true, "\(failure.outcome)")
