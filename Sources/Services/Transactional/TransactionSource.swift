@@ -169,7 +169,12 @@ extension TransactionSource: RewritingSource {
 
     package static func showsRewrite(_ result: any Sendable, users: Int) -> Bool {
         let answers = (result as? TransactionResult)?.answers ?? []
-        return answers.contains { $0.elements.contains { WriteMark($0).user == users } }
+        // An audit reads several accounts, and each has been written. An account's second element is no mark.
+        let hasMarks = { (answer: StoredValue) in
+            let marks = answer.isIntactAccount ? answer.elements.prefix(1) : answer.elements[...]
+            return marks.contains { WriteMark($0).user == users }
+        }
+        return !answers.isEmpty && answers.allSatisfy(hasMarks)
     }
 
     private static func rewrittenKeys(_ options: WorkloadOptions) -> [(KeySpace, Range<Int64>)] {
@@ -178,7 +183,9 @@ extension TransactionSource: RewritingSource {
         let writing = kinds.filter { $0 == .bank || $0 == .writeSkew || ($0 != .bankAudit && !readsOnly) }
         return KeySpace.allCases.filter(writing.map(KeySpace.init).contains).map { space in
             let first = space.firstKey(in: options)
-            return (space, first..<first + Int64(min(mostRewrites, space.count(in: options))))
+            var limited = options
+            limited.keyCount = min(options.keyCount, mostRewrites)
+            return (space, first..<first + Int64(space.count(in: limited)))
         }
     }
 

@@ -167,4 +167,24 @@ struct TransactionJudgeTests {
     func wrongShape(text: String) {
         #expect(throws: WorkloadError.self) { try TransactionShape(parsing: text) }
     }
+
+    @Test("the last reads show each key that drops its last write", arguments: ["bank=1", "ycsb=1", "list-append=1"])
+    func droppedLastWrite(mix: String) throws {
+        var run = try SerialRun(mix, keys: 2_000)
+        let reads = TransactionSource.readsBack(options: run.options)
+        for place in reads.indices {
+            run.perform(TransactionSource.rewrite(at: place, serial: place + 1, users: 1, options: run.options))
+        }
+        func allShowRewrites(without dropped: Int64?) -> Bool {
+            reads.allSatisfy { read in
+                var result = TransactionResult()
+                result.answers = read.steps.map {
+                    $0.key == dropped ? StoredValue() : run.values[$0.key] ?? StoredValue()
+                }
+                return TransactionSource.showsRewrite(result, users: 1)
+            }
+        }
+        #expect(allShowRewrites(without: nil))
+        for step in reads[0].steps { #expect(!allShowRewrites(without: step.key)) }
+    }
 }
