@@ -20,16 +20,14 @@ extension DescribedServers {
     struct Rejoining: Sendable {
         /// The nodes that served each request before the load. Only the leader may serve some.
         var servedBefore: [(probe: Probe, nodes: [Int])] = []
+        /// The nodes that a fault has killed, and none has restarted.
+        var killed: Set<Int> = []
         /// Says which node didn't serve one of those after the faults; nil if enough did.
         var absence: String?
     }
 
-    /// Whether the trial's faults leave all nodes running, and the nodes can be asked one by one.
-    private var expectsAllNodes: Bool {
-        let faults = request.plan.faults.compactMap(\.form)
-        let staysDown = faults.count { $0.killedNode != nil } > faults.count(where: \.isRestart)
-        return layout != nil && endpoints.count > 1 && !faults.isEmpty && !staysDown
-    }
+    /// Whether the trial has faults, and its nodes can be asked one by one.
+    private var checksNodes: Bool { layout != nil && endpoints.count > 1 && !request.plan.faults.isEmpty }
 
     private var probes: [Probe] {
         let status = lent == nil ? [] : [Probe.status]
@@ -43,7 +41,7 @@ extension DescribedServers {
 
     /// Notes before the load which nodes serve each request.
     func surveyNodes(_ control: Control) {
-        guard expectsAllNodes else { return }
+        guard checksNodes else { return }
         for probe in probes {
             let asked = endpoints.indices.filter { probe != .write || deputies.value[$0] == nil }
             let patience = Patience(nanoseconds: .seconds(1), isCancelled: control.isCancelled)
@@ -53,19 +51,30 @@ extension DescribedServers {
         }
     }
 
-    /// Waits after the load until as many nodes serve each request again. They may have changed roles.
+    /// Waits after the load until as many nodes serve each request again, but for the killed ones.
+    ///
+    /// The nodes may have changed roles.
     func awaitNodes(_ control: Control) {
+        guard checksNodes else { return }
         let patience = Patience(nanoseconds: system.file.startNanoseconds, isCancelled: control.isCancelled)
+        let running = endpoints.indices.filter { !rejoining.value.killed.contains($0) }
+        let absence = awaitService(of: running, patience, control) ?? awaitReplicas(among: running, patience, control)
+        if !control.isCancelled() { rejoining.update { $0.absence = absence } }
+    }
+
+    private func awaitService(of running: [Int], _ patience: Patience, _ control: Control) -> String? {
         for (probe, before) in rejoining.value.servedBefore where before.count > 1 {
             let spared = endpoints.count - before.count
-            let failing = nodes(failing: probe, among: Array(endpoints.indices), sparing: spared, patience, control)
-            guard failing.count > spared, !control.isCancelled(), let node = before.first(where: failing.contains)
-            else {
-                continue
-            }
-            let absence = "node \(node) served \(probe.rawValue) before the faults, and none after them"
-            return rejoining.update { $0.absence = absence }
+            let failing = nodes(failing: probe, among: running, sparing: spared, patience, control)
+            guard failing.count > spared, let node = before.first(where: failing.contains) else { continue }
+            return "node \(node) served \(probe.rawValue) before the faults, and none after them"
         }
+        return nil
+    }
+
+    private func awaitReplicas(among running: [Int], _ patience: Patience, _ control: Control) -> String? {
+        guard let servers = lent?.servers as? any ReplicatedServers, running.count > 1 else { return nil }
+        return servers.awaitReplication(among: running, patience, control)
     }
 
     /// Asks nodes again and again until at most `spared` of them have never served a request.

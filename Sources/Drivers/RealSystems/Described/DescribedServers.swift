@@ -88,6 +88,8 @@ final class DescribedServers: ServerGroup {
     }
 
     func note(_ fault: Fault) {
+        if let node = fault.killedNode { rejoining.update { _ = $0.killed.insert(Int(node.rawValue)) } }
+        if case .restart(let node) = fault { rejoining.update { _ = $0.killed.remove(Int(node.rawValue)) } }
         let nodes: [Int] =
             switch fault {
             case .restart(let node), .resume(let node): [Int(node.rawValue)]

@@ -197,7 +197,7 @@ final class PostgreSQLServers: ServerGroup {
     // MARK: Before the load
 
     /// A commit that waits for a silent standby outlives its client, and its table can't be seen or dropped meanwhile.
-    private static let withoutStandbys = "SET LOCAL synchronous_commit = local; "
+    static let withoutStandbys = "SET LOCAL synchronous_commit = local; "
 
     func prepare(_ control: Control) throws {
         let servers = try find(control, admits: true)

@@ -174,19 +174,19 @@ final class RedisNodes: ServerGroup {
             var state = try state(of: node, control)
             try state.learn(ask)
             try state.check(plan, allowsEviction: allowsEviction)
-            guard let keys = roomKeys(on: place) else { continue }
+            let keys = keys(named: "room", on: place, count: RedisRoom.keysNeeded)
+            guard keys.count == RedisRoom.keysNeeded else { continue }
             let room = try RedisRoom(state, plan, allowsEviction: allowsEviction, keys: keys, ask: ask)
             rooms.update { $0.append(WatchedRoom(room: room)) }
         }
     }
 
-    /// Keys of the trial that lie on one of the ``holders``; nil if a hash tag keeps all keys off it.
-    private func roomKeys(on place: Int) -> [String]? {
+    /// Keys of the trial that lie on one of the ``holders``. A hash tag may keep all keys off it.
+    func keys(named name: String, on place: Int, count: Int = 1) -> [String] {
         let (found, prefix) = (topology.value, plan.workload.keyPrefix ?? "")
-        let keys = (0..<1 << 18).lazy.map { "\(prefix)room\($0)" }
+        let keys = (0..<1 << 18).lazy.map { "\(prefix)\(name)\($0)" }
             .filter { found.mode != .cluster || found.map.place(of: Bytes($0)) == place }
-        let own = Array(keys.prefix(RedisRoom.keysNeeded))
-        return own.count == RedisRoom.keysNeeded ? own : nil
+        return Array(keys.prefix(count))
     }
 
     func join(_ control: Control) throws {

@@ -40,6 +40,7 @@ struct ReplicaRecoveryTests {
                 ("no-repair", crash, "the nodes disagreed"),
                 ("read-only", crash, "node 0 served writes before the faults, and none after them"),
                 ("no-rejoin", crash, "node 0 served reads before the faults, and none after them"),
+                ("no-rejoin", crash + " --fault '3s kill 2'", "node 0 served reads before the faults"),
                 ("slow-no-rejoin", crash, "node 0 served reads before the faults, and none after them"),
                 ("deaf", crash, "lacked an acknowledged write"),
                 ("read-only-key", slowCrash, "after "),
@@ -62,5 +63,33 @@ struct ReplicaRecoveryTests {
         let run = try await OwnSystem.run(text, "--warm-up 0s \(Self.slowCrash)")
         let reason = run.records.first?.verdict.reason
         #expect(reason?.contains("served \(requests) before the faults") == true, "\(run.result.testDescription)")
+    }
+
+    @Test(
+        "a restarted replica of Redis must follow its primary again", .needs("redis-server"),
+        arguments: ["$follow"]
+            + Tier.sample(1, of: ["", "--replicaof 127.0.0.1 $PEER_PORT", "$follow --rename-command GET OTHER"]))
+    func unusedReplica(flagsAfterRestart: String) async throws {
+        let text = """
+            service: key-value
+            promise: linearizable
+            nodes: 2
+            start-timeout: 10s
+            client: redis
+            start: |
+              first=${ADDRESSES%%,*}
+              [ $ID = 0 ] || follow="--replicaof ${first%:*} ${first#*:}"
+              [ ! -e "$DATA/started" ] || follow="\(flagsAfterRestart)"
+              touch "$DATA/started"
+              exec redis-server --bind $HOST --port $PORT --dir "$DATA" --repl-diskless-sync-delay 0 $follow
+            """
+        let run = try await OwnSystem.run(
+            text, "--rate 200 --duration 2s --fault '500ms kill 1' --fault '1s restart 1'")
+        let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
+        if flagsAfterRestart == "$follow" {
+            #expect(verdict.isCorrect, "\(verdict)")
+        } else {
+            #expect(verdict.reason?.contains("could never be read at node 1") == true, "\(verdict)")
+        }
     }
 }
