@@ -11,15 +11,25 @@ extension DescribedServers {
     enum Probe: String {
         case read = "reads"
         case write = "writes"
+        case reread = "reads of an existing key"
+        case overwrite = "writes to an existing key"
         case acquire = "requests for locks"
         /// Only a built-in driver has it.
         case status = "requests for its status"
+
+        var reads: Bool { self == .read || self == .reread }
+        var writes: Bool { self == .write || self == .overwrite }
+        var hasOldKey: Bool { self == .reread || self == .overwrite }
     }
 
     /// What is known about the nodes' own service in a trial with faults.
     struct Rejoining: Sendable {
         /// The nodes that served each request before the load. Only the leader may serve some.
         var servedBefore: [(probe: Probe, nodes: [Int])] = []
+        /// The mark that the replicas had before the load.
+        var mark: Int?
+        /// The replicas that never showed it, such as those that send all clients to the primary.
+        var unreadablePorts: Set<UInt16> = []
         /// The nodes that a fault has killed, and none has restarted.
         var killed: Set<Int> = []
         /// Says which node didn't serve one of those after the faults; nil if enough did.
@@ -32,18 +42,21 @@ extension DescribedServers {
     private var probes: [Probe] {
         let status = lent == nil ? [] : [Probe.status]
         switch system.file.service {
-        case .store: return [.read, .write] + status
+        case .store: return [.read, .reread, .write, .overwrite] + status
         case .lock: return [.acquire] + status
         // The built-in driver of transactions uses one node only.
-        case .lists, .registers: return lent == nil ? [.read, .write] : status
+        case .lists, .registers: return lent == nil ? [.read, .reread, .write, .overwrite] : status
         }
     }
 
     /// Notes before the load which nodes serve each request.
     func surveyNodes(_ control: Control) {
         guard checksNodes else { return }
+        surveyReplicas(control)
+        let writers = endpoints.indices.filter { deputies.value[$0] == nil }
+        if probes.contains(.overwrite) { _ = nodes(serving: .overwrite, among: writers, control) }
         for probe in probes {
-            let asked = endpoints.indices.filter { probe != .write || deputies.value[$0] == nil }
+            let asked = probe.writes ? writers : Array(endpoints.indices)
             let patience = Patience(nanoseconds: .seconds(1), isCancelled: control.isCancelled)
             let failing = nodes(failing: probe, among: asked, sparing: 0, patience, control)
             let serving = asked.filter { !failing.contains($0) }
@@ -58,23 +71,19 @@ extension DescribedServers {
         guard checksNodes else { return }
         let patience = Patience(nanoseconds: system.file.startNanoseconds, isCancelled: control.isCancelled)
         let running = endpoints.indices.filter { !rejoining.value.killed.contains($0) }
-        let absence = awaitService(of: running, patience, control) ?? awaitReplicas(among: running, patience, control)
+        let absence = awaitService(of: running, patience, control) ?? awaitReplicas(patience, control)
         if !control.isCancelled() { rejoining.update { $0.absence = absence } }
     }
 
     private func awaitService(of running: [Int], _ patience: Patience, _ control: Control) -> String? {
         for (probe, before) in rejoining.value.servedBefore where before.count > 1 {
-            let spared = endpoints.count - before.count
+            let spared = running.count { !before.contains($0) }
             let failing = nodes(failing: probe, among: running, sparing: spared, patience, control)
             guard failing.count > spared, let node = before.first(where: failing.contains) else { continue }
+            if failing == running { return "no node served \(probe.rawValue) after the faults" }
             return "node \(node) served \(probe.rawValue) before the faults, and none after them"
         }
         return nil
-    }
-
-    private func awaitReplicas(among running: [Int], _ patience: Patience, _ control: Control) -> String? {
-        guard let servers = lent?.servers as? any ReplicatedServers, running.count > 1 else { return nil }
-        return servers.awaitReplication(among: running, patience, control)
     }
 
     /// Asks nodes again and again until at most `spared` of them have never served a request.
@@ -92,8 +101,8 @@ extension DescribedServers {
 
     /// Asks each node once. A node may take as long as the load would wait, so that a slow one isn't left out.
     private func nodes(serving probe: Probe, among nodes: [Int], _ control: Control) -> [Int] {
-        // Each look has another key, since a node may serve only some.
-        let key = Int.random(in: 50..<100)
+        // A node may serve only some keys, so each look has another, unless the key must exist.
+        let key = probe.hasOldKey ? 50 : Int.random(in: 51..<100)
         let limit = min(max(request.plan.timeoutNanoseconds, .seconds(3)), .seconds(10))
         let outcomes = control.askEach(nodes, within: limit) { [self] (node, seat, call: Call<Bool>) in
             if let lent { return send(probe, key: key, to: node, of: lent, seat, call) }
@@ -106,7 +115,7 @@ extension DescribedServers {
     private func send(_ probe: Probe, key: Int, through carrier: any Carrier, _ call: Call<Bool>) {
         let request = request(for: probe, key: key)
         carrier.send(request, call) { reply in
-            guard case .done(let token) = reply else { return call.answer(probe == .read) }
+            guard case .done(let token) = reply else { return call.answer(probe.reads) }
             guard probe == .acquire else { return call.answer(true) }
             carrier.send(CarriedLocks.release(of: request, token: token), call) { _ in call.answer(true) }
         }
@@ -123,8 +132,8 @@ extension DescribedServers {
                 call.answer((try? $0.get())?.version != nil)
             }
             lent.servers.status(of: node, seat, status)
-        case .read: lent.perform(KeyValueCommand.get(key: name), seat, call)
-        case .write: lent.perform(KeyValueCommand.put(key: name, value: values.sample(1)), seat, call)
+        case .read, .reread: lent.perform(KeyValueCommand.get(key: name), seat, call)
+        case .write, .overwrite: lent.perform(KeyValueCommand.put(key: name, value: values.sample(1)), seat, call)
         case .acquire:
             // The lock isn't released, so each request has another.
             let (lock, user) = (UInt16.random(in: 1 << 15 ... .max), Int.random(in: 1 << 20..<1 << 21))
@@ -136,13 +145,14 @@ extension DescribedServers {
     private func request(for probe: Probe, key number: Int) -> Request {
         let name = Bytes("p\(number)")
         switch system.file.service {
-        case .store: return probe == .read ? Request(.get, name) : Request(.put, name, value: values.sample(1))
+        case .store: return probe.reads ? Request(.get, name) : Request(.put, name, value: values.sample(1))
         case .lists, .registers:
             // The keys of a load have another number in bits 28 and 29, and those of the self-test lack bit 27.
-            let key = 7 << 27 | Int64.random(in: 0..<1 << 27)
+            // Writes to one key at several nodes may abort each other, so new keys differ from node to node.
+            let key = 7 << 27 | (probe.hasOldKey ? 0 : Int64.random(in: 1..<1 << 27))
             let write = CarriedTransactions.Step(
                 action: system.file.service == .lists ? .append : .write, key: key, element: 1)
-            return CarriedTransactions.request([probe == .read ? .init(action: .read, key: key) : write])
+            return CarriedTransactions.request([probe.reads ? .init(action: .read, key: key) : write])
         case .lock:
             // No other request has this lock, so it must be granted.
             var request = Request(.acquire, Bytes("p\(Int.random(in: 1_000..<1_000_000_000))"))

@@ -4,7 +4,7 @@ import Deployments
 extension PostgreSQLServers: ReplicatedServers {
     private var markTable: String { "\"\(tag)marks\"" }
 
-    func write(mark: Int, among running: [Int], _ control: Control) throws {
+    func write(mark: Int, _ control: Control) throws {
         let statements =
             Self.withoutStandbys
             + "CREATE TABLE IF NOT EXISTS \(markTable) (mark int); INSERT INTO \(markTable) VALUES (\(mark))"
@@ -12,8 +12,12 @@ extension PostgreSQLServers: ReplicatedServers {
         try control.askAny(of: self) { _ = try run(statements, on: $0, control) }
     }
 
-    func servers(lacking mark: Int, among running: [Int], _ control: Control) -> [String] {
+    func read(mark: Int, _ control: Control) -> [UInt16: Bool] {
         let query = "SELECT mark FROM \(markTable) WHERE mark = \(mark)"
-        return running.filter { (try? run(query, on: $0, control)) != ["\(mark)"] }.map { "node \($0)" }
+        var found: [UInt16: Bool] = [:]
+        for (server, endpoint) in endpoints.enumerated() {
+            found[endpoint.address.port] = (try? run(query, on: server, control)) == ["\(mark)"]
+        }
+        return found
     }
 }

@@ -1,43 +1,51 @@
 import ByteCoding
 import Deployments
+import LoopbackRuntime
 import RESP
 import RESPServers
 
 extension RedisNodes: ReplicatedServers {
     /// A key for each of the ``holders``.
-    private var markKeys: [String] { holders.indices.compactMap { keys(named: "mark", on: $0).first } }
-
-    func write(mark: Int, among running: [Int], _ control: Control) throws {
-        let found = topology.value
-        guard found.mode != .independent else { return }
-        if found.mode == .cluster { try askForPrimaries(control) }
-        for (primary, key) in zip(holders, markKeys) {
-            guard try pipeline([["SET", key, "\(mark)"]], to: primary, control) == [.ok] else {
-                throw DeploymentError("\(primary.endpoint.address) refuses a write")
-            }
-        }
+    private func keys(of mark: Int) -> [String] {
+        holders.indices.flatMap { keys(named: "mark\(mark)-", on: $0) }
     }
 
-    func servers(lacking mark: Int, among running: [Int], _ control: Control) throws -> [String] {
+    func write(mark: Int, _ control: Control) throws {
         let mode = topology.value.mode
-        guard mode != .independent else { return [] }
-        let commands = (mode == .cluster ? [["READONLY"]] : []) + markKeys.map { ["GET", $0] }
-        func lacksMark(_ node: RedisNode) -> Bool {
-            let answers = (try? pipeline(commands, to: node, control)) ?? []
-            return !answers.contains { $0.text == "\(mark)" }
+        guard mode != .independent else { return }
+        if mode == .cluster { try askForPrimaries(control) }
+        for (primary, key) in zip(holders, keys(of: mark)) {
+            guard case .error(let line)? = try pipeline([["SET", key, "1"]], to: primary, control).first else {
+                continue
+            }
+            throw DeploymentError("\(primary.endpoint.address): \(ServerLogin.shown(line.text, login: login))")
         }
-        guard mode == .sentinel else { return running.filter { lacksMark(node($0)) }.map { "node \($0)" } }
-        // The nodes' addresses are those of Sentinels, and a killed node may have taken any replica with it.
-        let lacking = try replicas(knownTo: node(running[0]), control).filter(lacksMark)
-        guard lacking.count > endpoints.count - running.count else { return [] }
-        return [lacking.map { "\($0.endpoint.address)" }.joined(separator: " or ")]
+        for node in holders + replicas(control) { dataNodes.update { $0[node.endpoint.address.port] = node } }
     }
 
-    private func replicas(knownTo sentinel: RedisNode, _ control: Control) throws -> [RedisNode] {
-        let answer = try ask(["SENTINEL", "REPLICAS", topology.value.name ?? ""], of: sentinel, control)
-        guard case .array(let replicas) = answer else { throw DeploymentError("the Sentinel doesn't list them") }
-        return replicas.map(ServerState.pairs).compactMap { facts in
-            node(host: facts["ip"] ?? "", port: Int64(facts["port"] ?? "") ?? -1, namedBy: sentinel.endpoint)
+    func read(mark: Int, _ control: Control) -> [UInt16: Bool] {
+        let commands = (topology.value.mode == .cluster ? [["READONLY"]] : []) + keys(of: mark).map { ["GET", $0] }
+        return dataNodes.value.mapValues { node in
+            let answers = (try? pipeline(commands, to: node, control)) ?? []
+            return answers.contains { $0.text == "1" }
+        }
+    }
+
+    private func replicas(_ control: Control) -> [RedisNode] {
+        let given = endpoints.indices.map(node)
+        switch topology.value.mode {
+        // A primary without slots has no keys.
+        case .cluster: return given.filter { (try? facts(of: $0, control))?["role"] != "master" }
+        // The given addresses are those of Sentinels, which may learn of a replica only after ten seconds.
+        case .sentinel: return holders.flatMap { replicas(of: $0, control) }
+        default: return given
+        }
+    }
+
+    private func replicas(of primary: RedisNode, _ control: Control) -> [RedisNode] {
+        let facts = (try? facts(["INFO", "replication"], of: primary, control)) ?? [:]
+        return facts.values.compactMap { $0.prefixMatch(of: /ip=([^,]*),port=(\d+)/) }.compactMap {
+            node(host: String($0.1), port: Int64($0.2) ?? -1, namedBy: primary.endpoint)
         }
     }
 }

@@ -29,7 +29,7 @@ final class RedisNodes: ServerGroup {
     let topology: Guarded<Topology>
     /// The driver deletes its keys one by one, since a search for the prefix would visit all keys of others.
     let removesData = false
-    private let login: ServerLogin
+    let login: ServerLogin
     /// The login of the Sentinels under `--connect`; nil if it is that of the data.
     private let sentinelLogin: ServerLogin?
     let plan: PlannedTrial
@@ -38,6 +38,8 @@ final class RedisNodes: ServerGroup {
     let rooms = Guarded<[WatchedRoom]>([])
     /// Its places are those of independent servers, or 0 for the primary.
     let heartbeatHolders = Guarded(HeartbeatHolders())
+    /// The servers that have been seen as a primary or a replica when a mark was written, by their ports.
+    let dataNodes = Guarded<[UInt16: RedisNode]>([:])
     /// Whether a primary was replaced during the trial.
     let hasFailedOver = Guarded(false)
     /// The primary that the Sentinels named for the final reads; nil if they didn't agree on one.

@@ -41,6 +41,7 @@ struct ReplicaRecoveryTests {
                 ("read-only", crash, "node 0 served writes before the faults, and none after them"),
                 ("no-rejoin", crash, "node 0 served reads before the faults, and none after them"),
                 ("no-rejoin", crash + " --fault '3s kill 2'", "node 0 served reads before the faults"),
+                ("no-overwrites", crash, "node 0 served writes to an existing key before the faults"),
                 ("slow-no-rejoin", crash, "node 0 served reads before the faults, and none after them"),
                 ("deaf", crash, "lacked an acknowledged write"),
                 ("read-only-key", slowCrash, "after "),
@@ -89,7 +90,7 @@ struct ReplicaRecoveryTests {
         if flagsAfterRestart == "$follow" {
             #expect(verdict.isCorrect, "\(verdict)")
         } else {
-            #expect(verdict.reason?.contains("could never be read at node 1") == true, "\(verdict)")
+            #expect(verdict.reason?.contains("couldn't be read at node 1") == true, "\(verdict)")
         }
     }
 }

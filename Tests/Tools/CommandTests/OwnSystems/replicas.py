@@ -7,6 +7,7 @@ $FLAW is one of these:
     slow-no-rejoin the same, and before that it takes 1.2 s for each read of a probe
     deaf           a restarted replica acknowledges writes, and drops them
     read-only      a restarted replica refuses all writes
+    no-overwrites  a restarted replica refuses the writes of keys that it has
     read-only-keys after a restart, all replicas refuse the writes of half of the keys
     read-only-key  the same for one key
 """
@@ -78,6 +79,8 @@ class Handler(BaseHTTPRequestHandler):
     def do_PUT(self):
         version = [time.monotonic_ns(), self.body()]
         if FLAW in ("no-rejoin", "read-only") and is_restarted:
+            return self.answer(503)
+        if FLAW == "no-overwrites" and is_restarted and self.path in values:
             return self.answer(503)
         if FLAW == "deaf" and is_restarted:
             return self.answer(200)
