@@ -117,6 +117,19 @@ public struct Timeline: Sendable {
         }
     }
 
+    /// The same counts without any latency.
+    package var withoutLatencies: Timeline {
+        var bare = Timeline(intervalNanoseconds: intervalNanoseconds)
+        bare.rejectedCount = rejectedCount
+        bare.closed = closed.map { own in
+            var interval = Interval()
+            interval.completed = own.completed
+            interval.errors = own.errors
+            return interval
+        }
+        return bare
+    }
+
     /// The counts of interval `index`.
     public subscript(index: Int) -> Interval { closed[index] }
 

@@ -40,7 +40,9 @@ struct UsefulWorkTests {
         return record
     }
 
-    @Test("declined operations and follow-ups count in no rate of a whole trial, and in every latency")
+    @Test(
+        "declined operations and follow-ups count in no rate of a whole trial, and follow-ups not in its timeline's latency"
+    )
     func unit() throws {
         let record = try record()
         let rows = MetricRow.rows(of: record)
@@ -50,7 +52,7 @@ struct UsefulWorkTests {
         #expect(record.completedPerClient == [40, 0])
         let timeline = try #require(record.timeline)
         #expect(timeline.completedPerInterval.reduce(0, +) == 40)
-        #expect((0..<timeline.count).reduce(0) { $0 + timeline.histogram(ofInterval: $1).totalCount } == 140)
+        #expect((0..<timeline.count).reduce(0) { $0 + timeline.histogram(ofInterval: $1).totalCount } == 100)
         let step = SaturationStep(record, try SaturationObjective(parsing: "p99 < 1s"))
         #expect(step?.achievedPerSecond == 40)
     }

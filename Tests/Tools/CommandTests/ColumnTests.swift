@@ -11,11 +11,12 @@ struct ColumnTests {
         trial repetition group system variant family runtime mix keys key_count value_bytes seed window_s operation
         throughput_per_s completed errors error_share served_share offered failed timed_out dropped in_flight_at_end
         unaccounted latency_p50_ns latency_p90_ns latency_p99_ns latency_p999_ns latency_p9999_ns latency_max_ns
-        latency_mean_ns verdict valid interrupted started program_version
+        latency_mean_ns verdict valid interrupted started program_version duration_ns judge
         """
 
     private static let ofClients = """
         nodes durability arrival clients in_flight service_p50_ns service_p99_ns service_p999_ns storage
+        think_ns timeout_ns warm_up_ns
         generator_threads fairness_jain fairness_min_share fairness_top_half_share fairness_relative_deviation
         """
 
@@ -62,12 +63,18 @@ struct ColumnTests {
             attempts_per_success messages_per_op syncs_per_op
             """
         ),
+        ("systems: unreplicated, rate: 100, shape: 'ramp:0.1..1', duration: 300ms", "shape"),
+        ("systems: unreplicated, population: ['2 mix put think 5ms'], duration: 300ms", "population"),
+        ("systems: 2pl, think: 'exponential:9ms', transaction: steps=2, duration: 200ms", "think_law transaction"),
         ("systems: raft, region-matrix: three-regions, duration: 2s", "region_matrix"),
         (
             "systems: raft, rate: 100, durability: synced, duration: 4s, faults: [1s kill leader, 2s restart]",
             "consistency stale_reads stalest_read_versions stalest_read_us recovery_ns catch_up_ns elections outage_max_ns"
         ),
-        ("systems: raft, rate: 100, durability: synced, duration: 4s, faults: [every 2s kill leader]", "outage_p50_ns"),
+        (
+            "systems: raft, rate: 100, durability: synced, duration: 4s, faults: [every 2s kill leader]",
+            "outage_p50_ns faults"
+        ),
         (
             "systems: 'raft[snapshot-bytes=65536]', mix: put, value-size: 512, rate: 200, durability: synced, duration: 2s",
             """
@@ -77,7 +84,7 @@ struct ColumnTests {
         ),
         (
             "systems: lock-server, key-count: 1, clients: 3, hold: 5ms, duration: 300ms",
-            "longest_wait_ns hand_over_ns lock_overlaps stale_writes_refused stale_writes_accepted"
+            "hold_ns lease_ns longest_wait_ns hand_over_ns lock_overlaps stale_writes_refused stale_writes_accepted"
         ),
         ("systems: 2pc, rate: 200, duration: 1s", "aborted_share lock_time_us"),
         ("systems: saga, mix: 'transfer=80,audit=20', think: 5ms, duration: 300ms", "dirty_audits_share half_done_ns"),

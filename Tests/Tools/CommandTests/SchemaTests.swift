@@ -78,7 +78,7 @@ private struct SchemaFields {
     private typealias Node = [String: Any]
 
     /// Types whose JSON isn't made of their stored properties, and properties that aren't written.
-    private static let exceptions = ["LatencyHistogram", "Timeline", "OperationRecord.timelyShare"]
+    private static let exceptions = ["LatencyHistogram", "Timeline", "OperationRecord.knownServedShare"]
 
     private let definitions: [String: Node]
     private(set) var missing: Set<String> = []

@@ -80,10 +80,18 @@ extension LatencyHistogram {
     /// The percentile spectrum as HdrHistogram prints it (`.hgrm`), values divided by `nanosecondsPerUnit` (a million
     /// for milliseconds); its plotter draws such files.
     public func percentileSpectrumText(nanosecondsPerUnit: Double = 1e6, ticksPerHalfDistance: Int = 5) -> String {
+        percentileSpectrumText(
+            nanosecondsPerUnit: nanosecondsPerUnit, ticksPerHalfDistance: ticksPerHalfDistance, decimals: 3)
+    }
+
+    /// The same with more decimals, for latencies far below the unit.
+    package func percentileSpectrumText(nanosecondsPerUnit: Double = 1e6, ticksPerHalfDistance: Int = 5, decimals: Int)
+        -> String
+    {
         func padded(_ text: String, _ width: Int) -> String {
             String(repeating: " ", count: Swift.max(0, width - text.count)) + text
         }
-        func value(_ nanoseconds: Double) -> String { padded(fixed(nanoseconds / nanosecondsPerUnit, 3), 12) }
+        func value(_ nanoseconds: Double) -> String { padded(fixed(nanoseconds / nanosecondsPerUnit, decimals), 12) }
         var text = "\(padded("Value", 12)) \(padded("Percentile", 14)) \(padded("TotalCount", 10)) "
         text += "\(padded("1/(1-Percentile)", 14))\n\n"
         for point in percentileSpectrum(ticksPerHalfDistance: ticksPerHalfDistance) {

@@ -72,7 +72,7 @@ package struct LoadFigures: Sendable, Codable {
 
     func timeline() -> Timeline {
         var sum = Timeline()
-        for kind in kinds { sum.add(kind.timeline) }
+        for kind in kinds { sum.add(kind.isFollowUp ? kind.timeline.withoutLatencies : kind.timeline) }
         return sum
     }
 

@@ -32,7 +32,7 @@ extension Metric {
                 + "or of the operations (open loop) that was served in time, however the clients wait."
         ) { row in
             if let share = row.ofTrial(AvailabilityRecord.timelyShare(of: row.record.availability)) { return share }
-            return row.operation.latency.isEmpty && row.operation.unserved == nil ? nil : row.operation.servedShare
+            return row.operation.completed == 0 && row.operation.unserved == nil ? nil : row.operation.servedShare
         },
         .number("offered", .number, .neither, .measured, "Operations whose intended start lies in the window.") {
             $0.ofTrial(Double($0.record.arrivals.offered))
@@ -105,7 +105,7 @@ extension Metric {
     /// How evenly the work was spread over competing clients.
     static let fairness: [Metric] = [
         .number(
-            "fairness_jain", .share, .higher, .measured, aliases: ["jain"],
+            "fairness_jain", .share, .higher, .measured, aliases: ["jain", "fairness"],
             "Jain's index over the clients' completed operations: 1 is even, 1/n means that one client got everything."
         ) { $0.ofTrial($0.record.fairness?.jainIndex) },
         .number(

@@ -1,6 +1,8 @@
 extension Metric {
     static let placement: [Metric] = [
-        extra("lookup_ns", .nanoseconds, .measured, "Mean time of one placement lookup."),
+        extra(
+            "lookup_ns", .nanoseconds, .measured,
+            "Mean time of one placement lookup on its thread, waits for a processor included."),
         extra(
             "cold_lookup_ns", .nanoseconds, .measured,
             "Time of one placement lookup, averaged over sixteen in a row after the processor's caches were emptied."),
@@ -9,7 +11,9 @@ extension Metric {
         extra("add_node_us", .microseconds, .measured, "Time to add a node to the placement function."),
         extra("remove_node_us", .microseconds, .measured, "Time to remove a node from the placement function."),
         extra("lookup_memory_bytes", .bytes, .counted, "Memory of the structures that placement lookups read."),
-        extra("balance_max_over_mean", .number, .counted, "Keys on the fullest node over its fair share: 1 is even."),
+        extra(
+            "balance_max_over_mean", .number, .counted, aliases: ["balance"],
+            "Keys on the fullest node over its fair share: 1 is even."),
         extra(
             "balance_max_over_mean_by_chance", .number, .counted,
             "The same if the keys were assigned to nodes at random."),
@@ -19,7 +23,7 @@ extension Metric {
             "balance_relative_deviation_by_chance", .share, .counted,
             "The same if the keys were assigned to nodes at random."),
         extra(
-            "keys_moved_fraction", .share, .counted,
+            "keys_moved_fraction", .share, .counted, aliases: ["keys_moved"],
             "Keys that changed their node when one joined: the optimum is 1/(nodes + 1)."),
         extra("keys_moved_fraction_on_remove", .share, .counted, "Keys that changed their node when one was removed."),
         extra(
@@ -28,7 +32,9 @@ extension Metric {
     ]
 
     /// A placement metric for which lower is better.
-    private static func extra(_ name: String, _ unit: Unit, _ nature: Nature, _ summary: String) -> Metric {
-        .number(name, unit, .lower, nature, summary) { $0.ofTrial($0.record.extra(name)) }
+    private static func extra(_ name: String, _ unit: Unit, _ nature: Nature, aliases: [String] = [], _ summary: String)
+        -> Metric
+    {
+        .number(name, unit, .lower, nature, aliases: aliases, summary) { $0.ofTrial($0.record.extra(name)) }
     }
 }

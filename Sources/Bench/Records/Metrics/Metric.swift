@@ -90,7 +90,7 @@ public struct Metric: Sendable {
     public static let all: [Metric] =
         settings + outcome + latencies + transactions + isolation + fairness + costs + judgements + [
             storage, diskBytes,
-        ] + generators + retries + later + [longestOutage]
+        ] + generators + retries + later + [longestOutage] + furtherSettings
 
     private static let later = surroundings + recovery + snapshots + routing + ledgers + partitions + files
 
@@ -127,9 +127,9 @@ public struct MetricRow: Sendable {
     /// Whether this row includes trial-wide figures, as the aggregate row and the row of a trial's only kind do.
     public let standsForTrial: Bool
 
-    /// The row of all kinds of operation together.
+    /// The row of all kinds of operation together. Its latencies are those of the work that the throughput counts.
     public static func whole(_ record: TrialRecord) -> MetricRow {
-        MetricRow(record: record, operation: record.allOperations, standsForTrial: true)
+        MetricRow(record: record, operation: record.headline, standsForTrial: true)
     }
 
     /// A trial's rows: one per operation kind, then the aggregate.
@@ -137,6 +137,11 @@ public struct MetricRow: Sendable {
         record.operations.map {
             MetricRow(record: record, operation: $0, standsForTrial: record.operations.count == 1)
         } + [whole(record)]
+    }
+
+    /// The same row with other figures of its operations.
+    package func with(_ operation: OperationRecord) -> MetricRow {
+        MetricRow(record: record, operation: operation, standsForTrial: standsForTrial)
     }
 
     /// The trial's plan.
@@ -162,7 +167,8 @@ public struct MetricRow: Sendable {
     public var floorNanoseconds: Double? {
         guard let floor = record.floor else { return nil }
         let kinds =
-            operation.kind == OperationRecord.all ? record.operations.map(\.kind) : [operation.kind]
+            operation.kind == OperationRecord.all
+            ? record.operations.filter(\.addsToThroughput).map(\.kind) : [operation.kind]
         let costs = kinds.map { kind in record.costs.first { $0.kind == kind } }
         guard let first = costs.first, let cost = first else { return nil }
         let isAlike = costs.allSatisfy {

@@ -10,6 +10,8 @@ package enum MetricDocumentation {
                 + "apply to the whole trial: they appear in the `all` row, and in a kind's own row if it is the "
                 + "only kind.",
             "",
+            "The latencies of the `all` row are those of the work that the throughput counts: a lock's grants without "
+                + "its releases, and commits without aborts. A kind's own row has all of its answers.", "",
             "*Counted* figures are identical on every machine in the simulator, and can be gated exactly there;"
                 + " *measured* ones differ from run to run.", "",
             "| column | unit | better | nature | what it is |", "|---|---|---|---|---|",
@@ -117,7 +119,7 @@ package enum MetricDocumentation {
         ("subjectVersion", "The version that an external server reports."),
         (
             "timeline",
-            "Useful operations, errors and latencies by interval from the window's start, all kinds together."
+            "Useful operations, errors and latencies by interval from the window's start. The latencies leave out follow-ups, such as releases."
         ),
         ("validity", "Whether the figures may be relied upon, and why not."),
         ("verdicts", "Each judged property: verdict, basis, and the counter-example of a violation."),

@@ -16,7 +16,7 @@ extension OperationRecord {
     /// For all kinds together under faults, it is the share of the demand that was met in time. That doesn't depend on
     /// whether clients wait for the end of an outage or give up.
     package var servedShare: Double {
-        if let timelyShare { return timelyShare }
+        if let knownServedShare { return knownServedShare }
         let all = Double(latency.totalCount) + Double(unservedCount)
         return all > 0 ? Double(latency.totalCount) / all : 1
     }

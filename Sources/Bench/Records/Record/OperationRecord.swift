@@ -36,8 +36,8 @@ public struct OperationRecord: Sendable, Codable {
     package var unserved: LatencyHistogram?
     /// The effective sample size for percentile intervals of ``latency``, one entry a quantile.
     public var effectiveSamples: [EffectiveSample]
-    /// For all kinds together under faults: the share of the trial's demand that was met in time. Not stored.
-    var timelyShare: Double?
+    /// The value of ``servedShare`` if it doesn't follow from the histograms, as under faults. Not stored.
+    var knownServedShare: Double?
 
     private enum CodingKeys: String, CodingKey {
         case kind, completed, completedInWindow, usefulInWindow, isFollowUp, errors, latency, service, declined
@@ -159,7 +159,7 @@ extension TrialRecord {
             effectiveSamples: operations.count == 1
                 ? operations[0].effectiveSamples : timeline.map { EffectiveSample.sizes(of: $0) } ?? [])
         all.usefulInWindow = operations.reduce(0) { $0 &+ ($1.addsToThroughput ? $1.usefulCount : 0) }
-        all.timelyShare = AvailabilityRecord.timelyShare(of: availability)
+        all.knownServedShare = AvailabilityRecord.timelyShare(of: availability)
         return all
     }
 

@@ -27,7 +27,7 @@ enum LatencyCurves {
 
     /// The curve of one trial; nil if it has no operation.
     static func plot(of record: TrialRecord) -> Plot? {
-        let points = curve(of: record.allOperations)
+        let points = curve(of: record.headline)
         guard !points.isEmpty else { return nil }
         let panel = Plot.Panel(
             title: "latency by percentile", axis: .powers(of: points.map(\.y), text: HumanUnits.duration),
@@ -50,7 +50,7 @@ enum LatencyCurves {
         var lines: [Plot.Line] = []
         for (index, record) in records.enumerated() {
             let name = names[record.plan.number] ?? record.plan.variant
-            let all = record.allOperations
+            let all = record.headline
             lines.append(Plot.Line(name: name, colour: index, points: curve(of: all)))
             guard isOpen(record) else { continue }
             if hasService, let service = all.service {

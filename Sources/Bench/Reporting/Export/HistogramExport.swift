@@ -13,7 +13,7 @@ public enum HistogramExport {
     }
 
     /// A trial's files: an interval log (`.hlog`) with a tag for each kind of operation, for latency from the intended
-    /// start and for service time, after an untagged line for all kinds, which HdrHistogram's tools read by default; and a percentile spectrum in milliseconds (`.hgrm`) of all kinds together.
+    /// start and for service time, after an untagged line for all kinds, which HdrHistogram's tools read by default; and a percentile spectrum in milliseconds (`.hgrm`) of the work that the throughput counts.
     public static func files(of record: TrialRecord) -> [File] {
         let stem = ResultsFolder.fileStem(of: record.plan)
         let seconds = Double(record.windowNanoseconds) / 1e9
@@ -36,7 +36,9 @@ public enum HistogramExport {
                 log.append(unserved, tag: "\(word(operation.kind)).unserved", startSeconds: 0, lengthSeconds: seconds)
             }
         }
-        let spectrum = all.percentileSpectrumText()
+        let useful = record.headline.latency
+        // Three decimals of a millisecond would leave nothing of a lookup.
+        let spectrum = useful.percentileSpectrumText(decimals: useful.value(atPercentile: 50) ?? 0 < 10_000 ? 6 : 3)
         return [File(name: "\(stem).hlog", text: log.text), File(name: "\(stem).hgrm", text: spectrum)]
     }
 
