@@ -137,7 +137,8 @@ let package = Package(
             name: "ThreadLocks", dependencies: ["CLinux", "Variants", "Workload"], path: "Sources/Systems/ThreadLocks",
             swiftSettings: timedInRelease),
         .target(
-            name: "Placement", dependencies: ["KeySlots", "ProtocolKit", "Workload"], path: "Sources/Systems/Placement",
+            name: "Placement", dependencies: ["KeySlots", "Measurement", "ProtocolKit", "Workload"],
+            path: "Sources/Systems/Placement",
             swiftSettings: timed),
         .target(
             name: "Consensus",
@@ -492,7 +493,8 @@ let package = Package(
             dependencies: [
                 "Analysis", "Builds", "ByteCoding", "Consensus", "CoordbenchCommand", "Gates", "Harness", "InputFiles",
                 "Isolation", "KeyValue", "Ledgers", "LoadGeneration", "LoopbackRuntime", "Measurement", "Placement",
-                "ProtocolKit", "RESP", "Records", "Simulation", "Statistics", "Systems", "Tier", "Torture", "UserText",
+                "ProtocolKit", "RESP", "Records", "Reporting", "Simulation", "Statistics", "Systems", "Tier", "Torture",
+                "UserText",
                 "Verification", "Workload", .product(name: "Yams", package: "Yams"),
             ], path: "Tests/Tools/CommandTests",
             exclude: [

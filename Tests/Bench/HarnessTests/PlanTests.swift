@@ -51,7 +51,11 @@ struct PlanTests {
     func irrelevantSettings() throws {
         let plan = try ScenarioFixtures.plan(
             "trials: [{systems: [mcs, ring], durability: [memory, synced], in-flight: [1, 4], clients: [1, 8]}]")
-        #expect(plan.trials.map(\.line) == ["mcs, 1 thread", "ring, 10 nodes, 100000 keys", "mcs, 8 threads"])
+        #expect(
+            plan.trials.map(\.line) == [
+                "mcs, 1 thread", "ring, 10 nodes, 100000 keys", "mcs, 8 threads",
+                "ring, 10 nodes, 100000 keys, 8 threads",
+            ])
     }
 
     @Test("the loop is open with a rate and closed without one")
@@ -137,7 +141,8 @@ struct PlanTests {
     @Test(
         "a plan refuses a flag that has no effect on any of its systems",
         arguments: [
-            ("mcs", .durability, "synced"), ("ring", .clients, "8"), ("ring", .warmUp, "2s"), ("raft", .hold, "1ms"),
+            ("mcs", .durability, "synced"), ("bounded-ring", .clients, "8"), ("ring", .warmUp, "2s"),
+            ("raft", .hold, "1ms"),
             ("lock-server", .valueSize, "1KiB"), ("2pc", .lease, "1s"), ("mcs", .inFlight, "4"),
             ("cas-stack", .hold, "1ms"), ("cas-stack", .keyCount, "5"), ("cas-stack", .valueSize, "1KiB"),
         ] as [(String, TrialSetting, String)])

@@ -49,12 +49,16 @@ public struct ComparedMetric: Sendable, Hashable, CustomStringConvertible {
 
     /// Returns the default metrics for a trial.
     ///
-    /// These are throughput for a closed loop, median and p99 latency for an open loop, or lookup time for a function,
-    /// plus server CPU time and fairness. Metrics that weren't measured are dropped later.
+    /// These are throughput for a closed loop, or median and p99 latency for an open loop, plus server CPU time and
+    /// fairness. A function has lookup time, balance and moved keys. Metrics that weren't measured are dropped later.
     public static func usual(for plan: PlannedTrial) -> [ComparedMetric] {
         let load: [String]
         switch (plan.subject, plan.arrival) {
-        case (.function, _): load = ["lookup_ns"]
+        case (.function, _):
+            let names =
+                ["lookup_ns", "balance_max_over_mean", "keys_moved_fraction"]
+                + (plan.runsThreads ? ["fairness_jain"] : [])
+            return names.compactMap(Metric.named).map { ComparedMetric($0) }
         case (_, .closed): load = ["throughput_per_s"]
         case (_, _): load = ["latency_p50_ns", "latency_p99_ns"]
         }

@@ -4,8 +4,23 @@ import Statistics
 extension ComparisonOutcome {
     /// A sentence for each combination of settings, with the sides under their own names.
     package var answers: [String] {
-        cells.map { (cells.count > 1 ? "\($0.title): " : "") + answer(in: $0) }
+        cells.map {
+            (cells.count > 1 ? "\($0.title): " : "") + ([answer(in: $0)] + tradeOffs(in: $0)).joined(separator: " ")
+        }
     }
+
+    /// The differences that the faster side may have paid with.
+    private func tradeOffs(in cell: CellComparison) -> [String] {
+        cell.shifts.dropFirst().filter(\.verdict.isDifference).compactMap { shift in
+            guard let name = Self.tradeOffNames[shift.metric], let estimate = shift.shift else { return nil }
+            return "With \(b), the \(name) is \(ShiftWords.difference(estimate))."
+        }
+    }
+
+    private static let tradeOffNames = [
+        "fairness_jain": "fairness", "balance_max_over_mean": "load of the fullest node",
+        "keys_moved_fraction": "share of moved keys",
+    ]
 
     private func answer(in cell: CellComparison) -> String {
         guard let shift = cell.shifts.first, let estimate = shift.shift, let bounds = shift.interval,

@@ -7,7 +7,10 @@ import Verification
 extension CatalogueEntry {
     /// A placement function.
     public init(placement entry: PlacementEntry) {
-        self.init(descriptor: entry.descriptor, service: .placement, subject: .function) {
+        self.init(
+            descriptor: entry.descriptor, service: entry.isShareable ? .placement : .placementOnOneThread,
+            subject: .function
+        ) {
             try PlacementRun.run(entry, $0, $1, in: $2)
         }
     }
@@ -40,12 +43,13 @@ enum PlacementRun {
         var measured = environment.measurements(of: plan)
         var sink = HistogramSink()
         let allocations = environment.allocations
-        let result = try PlacementTrial.run(
+        let (result, concurrent) = try PlacementTrial.run(
             entry, options,
             plan: PlacementPlan(
                 nodes: plan.nodes, keys: plan.workload.keyCount, distribution: plan.workload.keys,
                 warmUpNanoseconds: plan.warmUpNanoseconds, windowNanoseconds: plan.windowNanoseconds,
                 coldRounds: environment.isLaterBlock ? 0 : coldRounds, seed: plan.seed),
+            threads: plan.clients,
             allocations: { allocations.read().map { .init(count: $0.allocations, bytes: $0.bytes) } }, sink: &sink)
         measured.windowNanoseconds = sink.nanoseconds
         measured.arrivals = ArrivalAccount(offered: sink.lookups, completed: sink.lookups)
@@ -54,9 +58,31 @@ enum PlacementRun {
         note(balance: result.balance, in: &measured)
         note(movement: result, in: &measured)
         note(entry.facts, in: &measured)
+        if let concurrent { note(concurrent, in: &measured) }
         var seen = Observations(measured)
-        seen.history = HistoryObservation(plan.isJudged ? result.checks.map(property) : [.switchedOff])
+        let verdicts = result.checks.map(property) + (concurrent.map { [property(of: $0)] } ?? [])
+        seen.history = HistoryObservation(plan.isJudged ? verdicts : [.switchedOff])
         return seen
+    }
+
+    /// Takes the window's figures from the threads.
+    private static func note(_ outcome: ConcurrentLookups.Outcome, in measured: inout Measurements) {
+        let (plan, lookups) = (measured.plan, outcome.latency.totalCount)
+        measured.windowNanoseconds = plan.windowNanoseconds
+        measured.arrivals = ArrivalAccount(offered: lookups, completed: lookups)
+        measured.operations = [OperationRecord(kind: "lookup", completed: lookups, latency: outcome.latency)]
+        measured.completedPerClient = outcome.lookupsByThread
+        measured.extras["lookup_ns"] =
+            lookups > 0 ? Double(plan.windowNanoseconds) * Double(plan.clients) / Double(lookups) : nil
+    }
+
+    private static func property(of outcome: ConcurrentLookups.Outcome) -> JudgedProperty {
+        let summary =
+            "in \(outcome.wrongBatches) batches of lookups, a key was placed on a node that was no member then"
+        return JudgedProperty(
+            property: "membershipUnderChanges",
+            verdict: outcome.wrongBatches == 0 ? .correct : .violated(Counterexample(summary: summary)),
+            basis: "\(outcome.batches) batches of lookups, while nodes joined or left \(outcome.changes) times")
     }
 
     private static func note(costs result: PlacementResult, in measured: inout Measurements) {

@@ -9,4 +9,7 @@ extension ServiceFacts {
     package static let threadStack = ServiceFacts(
         name: "thread-stack", kinds: ["update"], defaultMix: "update", ignoredSettings: [.keyCount, .valueSize, .hold])
     package static let placement = ServiceFacts(name: "placement", kinds: ["lookup"], defaultMix: "lookup")
+    /// Bounded loads count each key that they place, so threads can't share them.
+    static let placementOnOneThread = ServiceFacts(
+        name: "placement", kinds: ["lookup"], defaultMix: "lookup", ignoredSettings: [.clients])
 }

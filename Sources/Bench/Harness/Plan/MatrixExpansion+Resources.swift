@@ -17,6 +17,7 @@ extension MatrixExpansion {
                 "at most \(ClusterEntry.mostNodesOnSockets) nodes run on sockets; add --runtime simulator",
                 at: one.place(of: .nodes) ?? matrix.place)
         }
+        if !trial.subject.hasUsers { try checkRoomForKeys(trial, at: one.place(of: .keyCount) ?? matrix.place) }
         guard trial.subject.hasConnections else { return }
         let files = trial.runsInSimulator ? 0 : trial.clients * (trial.isolation == .shared ? 2 : 1) + Self.ownFiles
         guard files <= OpenFiles.limit else {
@@ -39,6 +40,15 @@ extension MatrixExpansion {
             throw ScenarioError(
                 "\(trial.variant) takes values of at most \(Quantity.describe(bytes: Double(limit)))", at: place)
         }
+    }
+
+    /// A placement keeps each key's hash, and its node before and after each change.
+    private func checkRoomForKeys(_ trial: PlannedTrial, at place: ScenarioPlace) throws(ScenarioError) {
+        let bytes = 40 * Double(trial.workload.keyCount)
+        guard bytes > Self.freeBytes else { return }
+        throw ScenarioError(
+            "placing \(trial.workload.keyCount) keys needs about \(Quantity.describe(bytes: bytes)) of memory, and "
+                + "\(Quantity.describe(bytes: Self.freeBytes)) are free; lower key-count", at: place)
     }
 
     /// Refuses a trial whose links, which are made under load, may exceed the limit of open files.

@@ -14,6 +14,8 @@ struct MatrixExpansion {
     let servers: KnownServers
     let traces: TraceFile.Cache
 
+    private static let mostThreads = 1_024
+
     init(
         _ matrix: TrialMatrix, group: String, catalogue: SystemCatalogue, servers: KnownServers, traces: TraceFile.Cache
     ) throws(ScenarioError) {
@@ -261,7 +263,10 @@ struct MatrixExpansion {
                     "\(trial.variant) needs at least \(PlacementPlan.keyRange.lowerBound) keys to place, and takes at most \(PlacementPlan.keyRange.upperBound)",
                     at: one.place(of: .keyCount) ?? matrix.place)
             }
-            (trial.isolation, trial.durability, trial.inFlight, trial.clients) = (.shared, .memory, 1, 1)
+            (trial.isolation, trial.durability, trial.inFlight) = (.shared, .memory, 1)
+            if one.clients.isEmpty || !TrialSetting.clients.matters(to: trial) { trial.clients = 1 }
+            // More clients than that are meant for the servers in the same run.
+            trial.clients = min(trial.clients, Self.mostThreads)
             if !one.has(.keyCount) { trial.workload.keyCount = TrialDefaults.placedKeys }
         }
     }
@@ -323,9 +328,9 @@ struct MatrixExpansion {
                 "\(trial.clients) clients with \(trial.inFlight) in flight are \(users) at once; at most 262144",
                 at: one.place(of: .inFlight) ?? matrix.place)
         }
-        if trial.subject.hasThreads, trial.clients > 1024 {
+        if trial.subject.hasThreads, trial.clients > Self.mostThreads {
             throw ScenarioError(
-                "\(trial.clients) threads; at most 1024", at: one.place(of: .clients) ?? matrix.place)
+                "\(trial.clients) threads; at most \(Self.mostThreads)", at: one.place(of: .clients) ?? matrix.place)
         }
         guard case .conflict = trial.workload.keys else { return }
         do throws(WorkloadError) {

@@ -46,7 +46,8 @@ struct TrialBlocks {
             record.setExtra(name, declared?.join(values) ?? joined(values, named: name))
         }
         if record.extra("lookup_ns") != nil, record.usefulOperations > 0 {
-            record.setExtra("lookup_ns", Double(record.windowNanoseconds) / record.usefulOperations)
+            record.setExtra(
+                "lookup_ns", Double(record.windowNanoseconds) * Double(record.plan.clients) / record.usefulOperations)
         }
         if series.isCutShort { record.isInterrupted = true }
         return record

@@ -134,7 +134,7 @@ public struct ResultsFolder {
         var words: [Substring] = plan.variant.prefix(60).split { !($0.isASCII && ($0.isLetter || $0.isNumber)) }
         words.append("n\(plan.nodes)")
         if plan.setsDurability { words.append("\(plan.durability.rawValue)") }
-        if plan.subject.hasUsers { words.append("c\(plan.clients)x\(plan.inFlight)") }
+        if plan.subject.hasUsers || plan.runsThreads { words.append("c\(plan.clients)x\(plan.inFlight)") }
         words.append("r\(plan.repetition)")
         return ([padded[...]] + words).joined(separator: "-")
     }

@@ -21,6 +21,9 @@ extension PlannedTrial.Subject {
 }
 
 extension PlannedTrial {
+    /// Whether its clients are threads of this process. A function that is timed on one thread has no clients.
+    package var runsThreads: Bool { subject.hasThreads || (!subject.hasUsers && clients > 1) }
+
     /// Notes the settings that the trial's service declares to have no effect.
     package mutating func ignore(_ settings: [TrialSetting]) {
         let declared = settings.filter(subject.takes)

@@ -15,17 +15,18 @@ extension TrialSetting {
         values: { $0.population?.map { "\($0)" } ?? [] })
 
     package static let clients = TrialSetting(
-        name: "clients", appliesTo: \.hasUsers, reading: .init(into: \.clients) { $0.count(1...UserGroup.mostClients) },
-        help: "Client connections, or threads that compete.", usual: "16, or 4 for threads",
+        name: "clients", reading: .init(into: \.clients) { $0.count(1...UserGroup.mostClients) },
+        help: "Client connections, or the threads of a thread lock or a ring. 1..64 doubles from 1 to 64.",
+        usual: "16, 4 for thread locks, or 1 for rings",
         example: "1, 16, 64",
         isLoad: true,
         values: { $0.population == nil ? ["\($0.clients)"] : [] },
         cell: { trial in
-            if trial.subject.hasThreads { return [trial.threadText] }
+            if trial.runsThreads { return [trial.threadText] }
             return trial.subject.hasUsers ? [trial.loadText] : []
         },
         column: .number("clients", .number, .neither, .setting, "Client connections, or threads.") {
-            !$0.plan.subject.hasUsers ? nil : Double($0.plan.clients)
+            Double($0.plan.clients)
         })
 
     package static let inFlight = TrialSetting(

@@ -5,7 +5,7 @@ extension TrialSetting {
     /// Searches, judging, and the trials of a run.
     static let ofRun: [TrialSetting] = [findMax, findMaxTolerance, judge, seed, repetitions, group, question, answer]
 
-    /// The settings that only a scenario file has.
+    /// The settings of reports, which aren't among the flags of a load.
     package static let ofFiles = [group, question, answer]
 
     package static let findMax = TrialSetting(
@@ -60,7 +60,9 @@ extension FieldReader {
         if TrialSetting.ownAnswers.contains(text) { return text }
         guard let metric = Metric.named(text), metric.unit != .text else {
             throw refuse(
-                text, "a metric with numbers is needed, or one of \(TrialSetting.ownAnswers.joined(separator: ", "))")
+                text,
+                "a metric with numbers is needed, such as fairness, or one of \(TrialSetting.ownAnswers.joined(separator: ", "))"
+            )
         }
         return metric.name
     }

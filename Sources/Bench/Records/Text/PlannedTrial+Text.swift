@@ -42,7 +42,7 @@ extension PlannedTrial {
                 + (runsInSimulator ? ", simulated" : "")
         case .external: "\(variant) at \(connect.joined(separator: ", ")), \(loadText)"
         case .threads: "\(variant), \(threadText)"
-        case .function: "\(variant), \(nodes) nodes, \(workload.keyCount) keys"
+        case .function: "\(variant), \(nodes) nodes, \(workload.keyCount) keys" + (runsThreads ? ", \(threadText)" : "")
         }
     }
 

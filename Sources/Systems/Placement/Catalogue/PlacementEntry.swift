@@ -15,6 +15,8 @@ public struct PlacementEntry: Sendable {
     public let make: Maker
     // Runs a trial. The closure is created where the function's type is known, so that lookups are specialised.
     let trial: Trial
+    /// Whether a lookup changes nothing, so that threads can share the function.
+    package private(set) var isShareable = true
 }
 
 extension PlacementEntry {
@@ -54,11 +56,14 @@ extension PlacementEntry {
             return try BoundedTrial.execute(
                 Function.self, chosen.entry.function, allowance: chosen.allowance, order.on(chosen.entry.nodes))
         }
+        isShareable = false
     }
 
     /// This entry with more notes.
     func noting(_ notes: SystemNotes) -> PlacementEntry {
-        PlacementEntry(descriptor: descriptor.noting(descriptor.notes + notes), facts: facts, make: make, trial: trial)
+        PlacementEntry(
+            descriptor: descriptor.noting(descriptor.notes + notes), facts: facts, make: make, trial: trial,
+            isShareable: isShareable)
     }
 
     private static func descriptor(
@@ -77,6 +82,8 @@ struct TrialNodes: Sendable, Equatable {
     var weights: [Int] = []
     /// The number of zones that the nodes are spread over; 0 for none.
     var zones = 0
+    /// The time between two changes of the nodes; 0 for no changes.
+    var churnMilliseconds = 0
 }
 
 /// The options of a function, and of the nodes in its trials.
@@ -85,6 +92,13 @@ private struct EntryOptions<Function: PlacementFunction>: SystemOptions where Fu
     var nodes = TrialNodes()
 
     init(_ options: inout OptionReader) {
+        self.init(ofFixedNodes: &options)
+        nodes.churnMilliseconds = options.integer(
+            "churn-ms", 0...60_000, default: 0,
+            "in trials: a node joins or leaves this often during the lookups; 0 for never")
+    }
+
+    init(ofFixedNodes options: inout OptionReader) {
         function = Function.Configuration(&options)
         if Function.facts.takesWeights {
             nodes.weights =
@@ -102,7 +116,7 @@ private struct BoundedOptions<Function: PlacementFunction>: SystemOptions where 
     var allowance: Double
 
     init(_ options: inout OptionReader) {
-        entry = EntryOptions(&options)
+        entry = EntryOptions(ofFixedNodes: &options)
         let percent = options.integer(
             "allowance", 1...1_000, default: 25, "percent that a node may hold beyond its share of the load")
         allowance = Double(percent) / 100

@@ -40,7 +40,7 @@ enum BoundedTrial {
             add: added.disruption(keys: keys.hashes.count, minimum: share),
             remove: removed.disruption(keys: keys.hashes.count), checks: checks(owners, loads),
             checksum: times.checksum)
-        return (result, times)
+        return (result, times, nil)
     }
 
     /// All keys placed in their order.

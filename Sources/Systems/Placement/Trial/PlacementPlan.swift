@@ -52,6 +52,14 @@ public struct PlacementPlan: Sendable, Equatable {
         self.seed = seed
     }
 
+    /// The plan with the shortest warm-up and window.
+    var onePass: PlacementPlan {
+        var plan = self
+        plan.warmUpNanoseconds = 0
+        plan.windowNanoseconds = 0
+        return plan
+    }
+
     /// Checks a user's numbers. Weights are checked by the function that gets them.
     func validate() throws(PlacementError) {
         try Self.check(nodes, in: Self.nodeRange, of: "nodes")

@@ -2,7 +2,7 @@ import ProtocolKit
 import Workload
 
 /// The result of a trial, and every batch's time.
-typealias PlacementMeasurement = (result: PlacementResult, times: LookupTimes)
+typealias PlacementMeasurement = (result: PlacementResult, times: LookupTimes, concurrent: ConcurrentLookups.Outcome?)
 
 /// Measures a placement function and checks its promises.
 public enum PlacementTrial {
@@ -32,12 +32,18 @@ public enum PlacementTrial {
         var name: String
         var plan: PlacementPlan
         var allocations: AllocationReading = { nil }
+        var threads = 1
+        /// The time between two changes of the nodes in the window; 0 for no changes.
+        var churnNanoseconds: UInt64 = 0
+
+        var isConcurrent: Bool { threads > 1 || churnNanoseconds > 0 }
 
         /// A copy that uses the weights and zones from a function's options.
         func on(_ nodes: TrialNodes) -> Order {
             var order = self
             if !nodes.weights.isEmpty { order.plan.weights = nodes.weights }
             if nodes.zones > 0 { order.plan.zones = nodes.zones }
+            order.churnNanoseconds = UInt64(nodes.churnMilliseconds) * 1_000_000
             return order
         }
     }
@@ -60,10 +66,19 @@ public enum PlacementTrial {
         _ entry: PlacementEntry, _ options: VariantOptions, plan: PlacementPlan,
         allocations: @escaping AllocationReading = { nil }, sink: inout Sink
     ) throws(PlacementError) -> PlacementResult {
+        try run(entry, options, plan: plan, threads: 1, allocations: allocations, sink: &sink).result
+    }
+
+    /// The same on several threads. If their outcome isn't nil, it has the window, and the sink gets only one pass.
+    package static func run<Sink: LookupSink>(
+        _ entry: PlacementEntry, _ options: VariantOptions, plan: PlacementPlan, threads: Int,
+        allocations: @escaping AllocationReading = { nil }, sink: inout Sink
+    ) throws(PlacementError) -> (result: PlacementResult, concurrent: ConcurrentLookups.Outcome?) {
         let name = Variant(system: entry.descriptor.name, options: options).description
-        let (result, times) = try entry.trial(options, Order(name: name, plan: plan, allocations: allocations))
-        times.pass(to: &sink)
-        return result
+        let measured = try entry.trial(
+            options, Order(name: name, plan: plan, allocations: allocations, threads: threads))
+        measured.times.pass(to: &sink)
+        return (measured.result, measured.concurrent)
     }
 
     /// Nodes that are removed together.
@@ -79,11 +94,16 @@ public enum PlacementTrial {
         try plan.validate()
         let (function, changes) = try ChangeTimes.measure(Function.self, configuration, order)
         let keys = try PlacementKeys(plan, count: min(plan.keys, function.mostKeys))
-        let times = LookupTimes(plan, keys.lookups) { function.node(forKeyHash: $0) }
+        let times = LookupTimes(order.isConcurrent ? plan.onePass : plan, keys.lookups) {
+            function.node(forKeyHash: $0)
+        }
         let owners = PlacementOwners(function, keys.hashes)
         let replicas = ReplicaAudit(function, keyHashes: keys.hashes, owners: owners, count: plan.replicas)
         let cold = ColdLookups.nanoseconds(plan, keys.hashes) { function.node(forKeyHash: $0) }
-        return (try result(function, configuration, order, keys, owners, replicas, changes, times, cold: cold), times)
+        let result = try result(function, configuration, order, keys, owners, replicas, changes, times, cold: cold)
+        guard order.isConcurrent else { return (result, times, nil) }
+        let first = PlacementVersion(function, Membership(count: UInt32(plan.nodes)), plan.roster)
+        return (result, times, try ConcurrentLookups.run(first, keys.lookups, order))
     }
 
     /// Checks the function's promises, and adds what was timed.
