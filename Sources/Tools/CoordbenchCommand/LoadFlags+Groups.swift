@@ -63,7 +63,9 @@ extension LoadFlags {
                 }
                 let help = ArgumentHelp(
                     setting.help + (setting.usual.map { " (default: \($0))" } ?? ""), valueName: setting.valueName)
-                return (setting.flag, Option<[String]>(wrappedValue: [], name: .customLong(setting.flag), help: help))
+                let names = [setting.flag] + (setting == .clients ? ["concurrency"] : [])
+                let name = NameSpecification(names.map { NameSpecification.Element.customLong($0) })
+                return (setting.flag, Option<[String]>(wrappedValue: [], name: name, help: help))
             }
             return Mirror(self, children: children)
         }

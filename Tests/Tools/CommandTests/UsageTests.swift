@@ -32,7 +32,8 @@ struct UsageTests {
         let help = try await Command.run(["run", "--help"]).output
         let words = help.split(whereSeparator: \.isWhitespace).joined(separator: " ")
         for setting in TrialSetting.all where !([.systems, .judge] + TrialSetting.ofFiles).contains(setting) {
-            #expect(words.contains("--\(setting.flag) <"), "\(setting)")
+            let alias = setting == .clients ? ", --concurrency" : ""
+            #expect(words.contains("--\(setting.flag)\(alias) <"), "\(setting)")
             if let usual = setting.usual { #expect(words.contains("(default: \(usual))"), "\(setting)") }
         }
         #expect(words.contains("--no-judge "))

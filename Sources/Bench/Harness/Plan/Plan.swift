@@ -97,6 +97,13 @@ package struct Plan: Sendable, Codable {
             throw ScenarioError(
                 "\(idle.value.name) needs servers that coordbench starts; leave it or connect out", at: idle.place)
         }
+        if idle.value == .threads,
+            trials.contains(where: { !$0.subject.hasConnections && TrialSetting.clients.matters(to: $0) })
+        {
+            throw ScenarioError(
+                "it sets the threads that load servers; for the threads of \(systems.listed()), use --clients",
+                at: idle.place)
+        }
         if idle.value == .bandwidth, trials.contains(where: \.subject.startsNodes) {
             throw ScenarioError(
                 "it limits the links between servers, and \(systems.joined(separator: ", ")) has none; leave it out",

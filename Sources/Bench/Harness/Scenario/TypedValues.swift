@@ -24,6 +24,7 @@ struct TypedValues {
             }
         }
         if setting == .mix { joinMix() }
+        expandSweeps(of: setting)
     }
 
     /// The items of a list in a file.
@@ -44,6 +45,7 @@ struct TypedValues {
             }
         }
         if setting == .mix { joinMix() }
+        expandSweeps(of: setting)
     }
 
     private mutating func add(_ list: CommaList, at places: [ScenarioPlace]) throws(ScenarioError) {
@@ -51,7 +53,25 @@ struct TypedValues {
             throw ScenarioError("\(conflict)", at: places[0])
         }
         texts += list.values.enumerated().map { Placed($1, at: places[places.count == list.values.count ? $0 : 0]) }
-        if let found = list.doubt { doubt = "\(places[0]): \(found)" }
+        // In `1,4,16,64,256` the earlier commas show what the last one means.
+        let numbers = list.values.compactMap { Int($0) }
+        let isPlainSweep =
+            numbers.count == list.values.count && numbers.count > 3 && numbers == numbers.sorted() && numbers[1] < 100
+            && numbers[numbers.count - 1] < 1_000
+        if !isPlainSweep, let found = list.doubt { doubt = "\(places[0]): \(found)" }
+    }
+
+    /// Replaces ranges, and systems with several values for an option, by their single values.
+    private mutating func expandSweeps(of setting: TrialSetting) {
+        guard setting == .systems || (setting.isNumeric && setting.number == .each) else { return }
+        // A range of sizes is a distribution, and one of times looks like one. Nodes and seeds aren't usually doubled.
+        let doubles = [.clients, .inFlight, .threads, .rate, .keyCount].contains(setting)
+        texts = texts.flatMap { text in
+            let values =
+                setting == .systems
+                ? SweepText.variants(in: text.value) : SweepText.values(ofRange: text.value, needsFactor: !doubles)
+            return values?.map { Placed($0, at: text.place) } ?? [text]
+        }
     }
 
     /// Refuses a list such as `[steps=8,reads=90%]`, whose items may be the parts of one value.
