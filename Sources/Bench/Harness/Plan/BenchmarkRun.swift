@@ -180,7 +180,7 @@ package enum RunJudgement: Sendable, Hashable {
         } else if thresholds.contains(where: { !$0.hasPassed }) || searches.contains(where: \.neverMet) {
             self = .thresholdFailed
         } else if records.isEmpty || searches.contains(where: { !$0.foundMaximum })
-            || relied.contains(where: { !$0.verdict.isCorrect || !($0.validity.isValid || allowsInvalid) })
+            || !relied.unproved.isEmpty || relied.contains(where: { !($0.validity.isValid || allowsInvalid) })
         {
             self = .inconclusive
         } else {
