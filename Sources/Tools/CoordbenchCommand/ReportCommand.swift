@@ -10,7 +10,7 @@ struct ReportCommand: ParsableCommand {
         abstract: "Regenerates the report of a results folder from its records.",
         discussion: """
             Prints to standard output; with --write it also rewrites report.html, report.md, results.csv, results.json \
-            and the histograms in the folder. If the run was stopped early, the missing part is reported on standard \
+            and the other exports in the folder. If the run was stopped early, the missing part is reported on standard \
             error. A folder that is damaged, or whose run never ended, is shown as far as it can be read, and the exit \
             code is 65.
 
@@ -34,8 +34,11 @@ struct ReportCommand: ParsableCommand {
     @Flag(help: "Also rewrite the reports in the folder.")
     var write = false
 
+    @OptionGroup var answer: AnswerFlag
+
     func run() throws {
-        let results = try ResultsFolder.load(from: folder)
+        var results = try ResultsFolder.load(from: folder)
+        for place in results.records.indices { try answer.apply(to: &results.records[place].plan) }
         if summary || details {
             guard format == .markdown else {
                 throw ValidationError("--summary and --details print text; leave --format out.")

@@ -18,6 +18,9 @@ struct RunCommand: ParsableCommand {
               coordbench run raft --nodes 3 --durability synced --clients 16 --in-flight 16 --duration 10s
               coordbench run raft unreplicated --rate 5000 --arrival poisson
               coordbench run 'raft[batch=64]' raft --clients 1,16,64 --repetitions 3
+              coordbench run raft zab --clients 1..64
+              coordbench run 'ring[vnodes=16,64,256]'
+              coordbench run mcs pthread --answer fairness
               coordbench run consensus --dry-run
               coordbench run raft --fail-if 'p99 > 5ms' --fail-if 'throughput < 20k/s'
               coordbench run raft --find-max 'p99 < 5ms' --in-flight 16
@@ -50,6 +53,8 @@ struct RunCommand: ParsableCommand {
 
     @OptionGroup(title: "Maelstrom nodes")
     var maelstrom: MaelstromFlags
+
+    @OptionGroup var answer: AnswerFlag
 
     @Option(help: "Exit with 3 if this holds for any trial: 'p99 > 5ms', 'put.p999 >= 10ms', 'verdict != correct'.")
     var failIf: [String] = []
@@ -141,6 +146,7 @@ struct RunCommand: ParsableCommand {
         func planned(on servers: KnownServers) throws -> Plan {
             var plan = try request.plan(catalogue: .offered, quick: quick, servers: servers)
             if noTurns || quick != nil || histories != nil { plan.interleavings = [] }
+            for place in plan.trials.indices { try answer.apply(to: &plan.trials[place]) }
             return plan
         }
         var plan = try planned(on: .none)
@@ -179,7 +185,10 @@ struct RunCommand: ParsableCommand {
         defer { Terminal.leave(place) }
         let interruption = Interruption()
         let watch = SignalWatch(interruption)
-        let progress = LiveRun(try live.views())
+        // A file or a pipe gets the whole summary at the end, with the verdict first.
+        let isWatched = format == nil && Terminal.Stream.output.isTerminal
+        let early = isWatched ? EarlyAnswers(of: plan.trials).map(AnswerLines.init) : nil
+        let progress = LiveRun(try live.views() + [early].compactMap(\.self))
         var run = BenchmarkRun(
             plan: plan, catalogue: .offered, folder: place.path, commandLine: load.commandLine,
             allocations: JemallocCounter.allocationCounter, executable: Terminal.executable)
@@ -194,18 +203,21 @@ struct RunCommand: ParsableCommand {
         run.note = { Terminal.remark("warning: \($0)") }
         let outcome = try run.run(interruption: interruption, progress: progress)
         withExtendedLifetime(watch) {}
-        try finish(outcome, thresholds, in: place.path, files: plan.trials.compactMap(\.systemFile).uniqued())
+        try finish(
+            outcome, thresholds, in: place.path, files: plan.trials.compactMap(\.systemFile).uniqued(),
+            after: early?.printed)
     }
 
-    private func finish(_ outcome: BenchmarkRun.Outcome, _ thresholds: [Threshold], in folder: String, files: [String])
-        throws
-    {
+    private func finish(
+        _ outcome: BenchmarkRun.Outcome, _ thresholds: [Threshold], in folder: String, files: [String],
+        after early: EarlyAnswers?
+    ) throws {
         // A run that measured nothing leaves earlier results untouched.
         let report = outcome.results.records.isEmpty ? nil : try Report.write(outcome.results, to: folder)
         if let format {
             try Terminal.write(outcome.results, format: format)
         } else if report != nil || (outcome.failure == nil && !outcome.isInterrupted) {
-            try Terminal.write(summaryOf: outcome.results, in: folder, withDetails: details)
+            try Terminal.write(summaryOf: outcome.results, in: folder, withDetails: details, after: early)
         }
         Terminal.warn(outcome.results.records.flatMap(\.warnings))
         for record in outcome.results.records {
@@ -242,7 +254,7 @@ struct RunCommand: ParsableCommand {
         // The flag doesn't help with an unknown verdict.
         let lacksFlag =
             ExitStatus(judgement) == .inconclusive && !allowInvalid
-            && !outcome.results.records.contains { $0.plan.isJudged && $0.verdict.isUnknown }
+            && !outcome.results.records.unproved.contains(where: \.plan.isJudged)
         if lacksFlag, !invalid.isEmpty, invalid.allSatisfy(\.doubts.isEmpty) {
             Terminal.note("exit code 5, because operations were left unanswered; see --allow-invalid")
         } else if lacksFlag, invalid.contains(where: { !$0.unplannedOutages.isEmpty }) {

@@ -40,10 +40,14 @@ enum Terminal {
     }
 
     /// Writes the summary of the run in a folder, and its tables or the command that prints them.
-    static func write(summaryOf results: LoadedResults, in folder: String, withDetails: Bool) throws(OutputError) {
+    static func write(
+        summaryOf results: LoadedResults, in folder: String, withDetails: Bool, after early: EarlyAnswers? = nil
+    ) throws(OutputError) {
         let hint = ShellText.text(of: ["coordbench", "report", shortName(of: folder), "--details"])
         let details = withDetails ? "\n" + Report.summary(of: results, in: style) : ""
-        try write(Report.glance(at: results, in: style, hint: withDetails ? nil : hint) + details, isStyled: true)
+        try write(
+            Report.glance(at: results, in: style, hint: withDetails ? nil : hint, after: early) + details,
+            isStyled: true)
     }
 
     private static func write(piece: String, isStyled: Bool) throws(OutputError) {

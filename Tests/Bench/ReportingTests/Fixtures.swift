@@ -202,6 +202,7 @@ enum Fixtures {
                 property: "minimal-disruption", verdict: .unknown(reason: "no node was removed"), basis: "10 nodes")
         ]
         record.validity.note(.tooFewSamples, "300 lookups were timed one by one")
+        record.plan.clients = 1
         return record
     }
 

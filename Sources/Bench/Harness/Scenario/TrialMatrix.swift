@@ -67,7 +67,7 @@ package struct TrialMatrix: Sendable {
     func has(_ setting: TrialSetting) -> Bool { place(of: setting) != nil }
 
     /// Puts the first value of each setting into a trial.
-    func apply(to trial: inout PlannedTrial) {
+    package func apply(to trial: inout PlannedTrial) {
         for setting in TrialSetting.all {
             if let first = values[setting]?.first { setting.reading.apply(first.value, &trial) }
         }

@@ -55,7 +55,7 @@ public enum HistoryReport {
         return Table(
             columns: [
                 Table.Column(title: "cell"), Table.Column(title: "runs", isNumber: true, priority: 3),
-                Table.Column(title: "first", isNumber: true, priority: 2), Table.Column(title: "last", isNumber: true),
+                Table.Column(title: "first", isNumber: true), Table.Column(title: "last", isNumber: true),
                 Table.Column(title: "last step", isNumber: true, priority: 4),
                 Table.Column(title: "changes", isNumber: true, priority: 1),
                 Table.Column(title: "course", priority: 5, isStrip: true),

@@ -6,8 +6,8 @@ enum ShiftPieces {
     /// A row for each metric.
     static func table(_ shifts: [MetricShift]) -> Table {
         let columns = [
-            Table.Column(title: "metric"), Table.Column(title: "A", isNumber: true, priority: 3),
-            Table.Column(title: "B", isNumber: true, priority: 3), Table.Column(title: "shift", isNumber: true),
+            Table.Column(title: "metric"), Table.Column(title: "A", isNumber: true),
+            Table.Column(title: "B", isNumber: true), Table.Column(title: "shift", isNumber: true),
             Table.Column(title: "bounds", priority: 2), Table.Column(title: "detectable", isNumber: true, priority: 4),
             Table.Column(title: "noise", isNumber: true, priority: 5),
             Table.Column(title: "p", isNumber: true, priority: 6),

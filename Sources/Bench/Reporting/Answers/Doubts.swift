@@ -125,7 +125,7 @@ enum Doubts {
     }
 
     private static func unproved(_ records: [TrialRecord]) -> [Sentence] {
-        let reasons = records.compactMap(\.verdict.reason)
+        let reasons = records.unproved.compactMap(\.verdict.reason)
         guard let first = reasons.first else { return [] }
         let others = Set(reasons).count > 1 ? ", for example" : ""
         return [doubt("\(of(reasons.count, records.count, isFirst: true)) can't be proved correct\(others): \(first).")]

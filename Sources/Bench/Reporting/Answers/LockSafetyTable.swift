@@ -62,7 +62,7 @@ struct LockSafetyTable {
 
     /// Nil unless all trials are of locks under faults, in several groups, and ask for the number of holders.
     init?(_ records: [TrialRecord]) {
-        guard records.allSatisfy({ $0.plan.givenAnswer == "lock_overlaps" && !$0.plan.faults.isEmpty }),
+        guard records.allSatisfy(Self.takes),
             Set(records.map(\.plan.group)).count > 1
         else { return nil }
         self.records = records
@@ -176,5 +176,12 @@ struct LockSafetyTable {
             "The verdicts below judge each lock by its own promise. One that allows two holders after a lease is correct, "
             + "and one that promises an order of grants is unknown, since these trials are too short to test that."
         return [.section("Each lock in each failure", [.table(Table(columns: columns, rows: rows)), .paragraph(note)])]
+    }
+}
+
+extension LockSafetyTable {
+    /// Whether a trial puts a lock through a failure.
+    static func takes(_ record: TrialRecord) -> Bool {
+        record.plan.givenAnswer == "lock_overlaps" && !record.plan.faults.isEmpty
     }
 }

@@ -17,6 +17,8 @@ struct Topic: Sendable {
     /// The figures that answer the topic's question in a summary, if speed doesn't, and those that stand beside speed.
     var answers: [Figure] = []
     var sideFigures: [Figure] = []
+    /// The figures without which speed would mislead. A summary shows them at any width.
+    var ownFigures: [Figure] = []
     /// The blocks shown before the topic's groups of trials.
     var overview: @Sendable ([Contest]) -> [Block] = { _ in [] }
 
@@ -51,7 +53,7 @@ extension Topic {
             return contests.leading { contest in
                 contest.hasSeveralSystems ? [.figures([.leastShare], contest), .kept(ordered, contest)] : []
             }
-        }, figures: [.leastShare], sideFigures: [.fairness], overview: crowding)
+        }, figures: [.leastShare, .longestWait], ownFigures: [.fairness, .longestWait], overview: crowding)
 
     /// A warning if threads had to share processors.
     private static func crowding(_ contests: [Contest]) -> [Block] {
@@ -86,8 +88,8 @@ extension Topic {
                         .kept(unfenced, contest),
                     ]
                 }
-        }, figures: [.handOver, .overlaps, .staleWritesRefused, .staleWritesAccepted, .requests],
-        sideFigures: [.staleWritesAccepted, .staleWritesRefused, .overlaps])
+        }, figures: [.handOver, .overlaps, .staleWritesRefused, .staleWritesAccepted, .requests, .longestWait],
+        sideFigures: [.staleWritesAccepted, .staleWritesRefused, .overlaps], ownFigures: [.fairness, .longestWait])
 }
 
 extension Contest {

@@ -45,7 +45,7 @@ enum Claim {
         let text: String
         switch ranking.outcome {
         case .winner(let best, let second, let lead):
-            let unit = !first.plan.subject.hasUsers ? " a lookup" : ""
+            let unit = speed.title == Figure.lookup.title ? " a lookup" : ""
             text = "\(label(best)) was fastest at \(number(best))\(unit): \(lead.words(than: label(second)))"
         case .undecided(let close, let lead):
             let named = close.prefix(mostListed).map { "\(contest.label(of: $0)) at \(number($0))" }

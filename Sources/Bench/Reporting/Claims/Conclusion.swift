@@ -10,6 +10,8 @@ struct Conclusion {
 
     /// Figures within this ratio of each other are called alike.
     private static let alike = 1.1
+    /// The same as a difference of Jain's index.
+    private static let alikeFairness = 0.02
 
     /// The row that is shown to be fastest, if speed is the question.
     var winner: ResultRow? { isRanked ? Ranking(contest.rows).winner : nil }
@@ -21,7 +23,7 @@ struct Conclusion {
 
     var sentence: String {
         if let missed { return missed }
-        return broken ?? overload ?? (isRanked ? ranking : nil) ?? anomalies ?? noOutage ?? comparison
+        return broken ?? overload ?? (isRanked ? ranking : nil) ?? anomalies ?? noOutage ?? fairest ?? comparison
     }
 
     /// Nothing is concluded from a fault that didn't happen.
@@ -113,6 +115,21 @@ struct Conclusion {
     }
 
     // MARK: Other figures
+
+    /// Names the two ends of fairness, if that is the question.
+    private var fairest: String? { figure.title == Figure.fairness.title ? fairness(ifBelow: .infinity) : nil }
+
+    /// Says which rows were fairest, and which was least fair; nil unless that one's index is below a bound.
+    func fairness(ifBelow bound: Double) -> String? {
+        let known = contest.rows.compactMap { row in Figure.fairness.value(of: row).map { (row: row, value: $0) } }
+            .sorted { $0.value > $1.value }
+        guard let most = known.first, let least = known.last, known.count > 1, least.value < bound else { return nil }
+        let best = known.filter { $0.value >= most.value - Self.alikeFairness }.map(\.row)
+        let lowest = Figure.fairness.format(least.value)
+        guard best.count < known.count else { return "\(known.count == 2 ? "Both" : "All") were about equally fair." }
+        return
+            "\(labels.list(best)) \(best.count == 1 ? "was" : "were") fairest, and \(labels.list([least.row])) least fair (\(lowest); 1 is even)."
+    }
 
     /// Names the anomalies that were seen, if they are the question.
     var anomalies: String? {

@@ -47,7 +47,7 @@ struct Contest {
     var isOpenLoop: Bool { rows.allSatisfy { $0.plan.offeredPerSecond != nil } }
 
     /// The figure that says how fast a row is.
-    var speed: Figure { rows.allSatisfy { !$0.plan.subject.hasUsers } ? .lookup : .throughput }
+    var speed: Figure { rows.allSatisfy { !$0.plan.subject.hasUsers && !$0.plan.runsThreads } ? .lookup : .throughput }
 
     // MARK: Words
 

@@ -33,7 +33,7 @@ struct Ranking {
     }
 
     /// Noise and drift of the machine don't exclude a row: they are shared by turns, and widen the interval.
-    private static func isEligible(_ row: ResultRow) -> Bool {
+    static func isEligible(_ row: ResultRow) -> Bool {
         !row.verdict.isViolated && row.records.flatMap(\.validity.refusals).allSatisfy(\.isOfMachine)
     }
 

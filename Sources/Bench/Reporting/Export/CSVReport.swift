@@ -23,10 +23,10 @@ public enum CSVReport {
     }
 
     /// A text never becomes a formula of a spreadsheet.
-    private static func cell(_ value: Metric.Value) -> String {
+    static func cell(_ value: Metric.Value) -> String {
         guard case .text(let text) = value else { return MetricText.text(of: value) }
         return SeparatedValues.quoted(Printable.cell(text))
     }
 
-    private static func line(_ cells: [String]) -> String { cells.joined(separator: ",") + "\r\n" }
+    static func line(_ cells: [String]) -> String { cells.joined(separator: ",") + "\r\n" }
 }

@@ -15,9 +15,15 @@ extension Figure {
         .with { ($0.quantile, $0.shortNoun) = (0.99, "the p99 latency") }
     static let p999 = Figure("p99.9", "the 99.9th percentile of latency", priority: 6, metric: "latency_p999_ns")
         .with { $0.quantile = 0.999 }
+    static let p90 = Figure("p90", "the 90th percentile of latency", priority: 5, metric: "latency_p90_ns").with {
+        $0.quantile = 0.9
+    }
+    static let longest = Figure("max", "the longest latency", priority: 1, metric: "latency_max_ns")
     static let floorMultiple = Figure(
         "× floor", "the median latency over this machine's lower bound", priority: 5, metric: "floor_multiple_p50")
-    static let fairness = Figure("fairness", "Jain's index of fairness", priority: 6, metric: "fairness_jain")
+    static let fairness = Figure("fairness", "Jain's index of fairness", priority: 6, metric: "fairness_jain").with {
+        $0.shortNoun = "the fairness"
+    }
     static let serverTime = Figure(
         "server CPU/op", "the servers' processor time per operation", priority: 8, metric: "server_cpu_us_per_op")
     static let messages = Figure(
@@ -39,6 +45,7 @@ extension Figure {
 
     // MARK: Locks
 
+    static let longestWait = Figure("longest wait", "the longest wait", priority: 6, metric: "latency_max_ns")
     static let overtakes = Figure("overtakes", "the number of overtakes", priority: 6, metric: "overtakes")
     static let leastShare = Figure(
         "least share", "the least served thread's part of an equal share", priority: 7, metric: "fairness_min_share")
@@ -82,7 +89,8 @@ extension Figure {
     static let lookup = Figure("lookup", "the mean time of a lookup", priority: 1, metric: "lookup_ns")
     static let fullest = Figure(
         "fullest/mean", "the fullest node's multiple of its share of the keys", priority: 2,
-        metric: "balance_max_over_mean")
+        metric: "balance_max_over_mean"
+    ).with { $0.shortNoun = "the fullest node's load" }
     static let fullestByChance = Figure(
         "at random", "the same for keys thrown at random", priority: 4, metric: "balance_max_over_mean_by_chance")
     static let keysMoved = Figure(

@@ -127,6 +127,11 @@ struct Figure: Sendable {
         return Reading(middle: middle, low: low, high: high, certainty: certainty, number: format(middle))
     }
 
+    /// The median over a row's repetitions; nil if the sample can't carry it.
+    func value(of row: ResultRow) -> Double? {
+        reading(of: row).flatMap { $0.certainty == .tooFewSamples ? nil : $0.middle }
+    }
+
     private func hasTooFewSamples(_ row: MetricRow) -> Bool {
         guard let quantile, case .tooFew = row.operation.interval(ofQuantile: quantile) else { return false }
         return true

@@ -21,7 +21,16 @@ struct Board: Sendable {
     var columns: [String]
     var rows: [Row]
     var conclusion: String
+    /// Further facts, below the conclusion.
+    var remarks: [String] = []
+    /// The number of figures that a narrow terminal keeps. Those that don't fit go on below.
+    var essentialColumns = 1
+    /// The words before the titles of the columns, if those are values of a setting.
+    var corner = ""
+    var seriesTitle = "served over time"
+    /// The most characters of a bar.
+    var widestBar = 20
+    var distributions: Distributions?
 
-    static let seriesTitle = "served over time"
     var hasSeries: Bool { rows.contains { !$0.series.isEmpty } }
 }

@@ -8,6 +8,12 @@ public enum HumanUnits {
         scaled(nanoseconds, [(1e9, "s"), (1e6, "ms"), (1e3, "µs"), (1, "ns")])
     }
 
+    /// A round number of nanoseconds without its zeros: `1 ms`, `1.5 µs`.
+    static func roundDuration(_ nanoseconds: Double) -> String {
+        let words = duration(nanoseconds).split(separator: " ")
+        return "\(MetricText.number(Double(words[0]) ?? 0)) \(words[1])"
+    }
+
     /// Events a second as `950 /s`, `12.3 k/s`, `1.25 M/s`.
     public static func rate(_ perSecond: Double) -> String {
         scaled(perSecond, [(1e6, "M/s"), (1e3, "k/s"), (1, "/s")])

@@ -4,20 +4,25 @@ extension Board {
         let escaped = HTMLRenderer.escaped
         let hasDrawings = rows.contains { $0.share != nil || !$0.series.isEmpty }
         let head =
-            "<tr><td>" + (hasDrawings ? "<td>\(hasSeries ? Self.seriesTitle : "")" : "")
+            "<tr><td>\(escaped(corner))" + (hasDrawings ? "<td>\(hasSeries ? seriesTitle : "")" : "")
             + columns.map { "<th class=x>\(escaped($0))" }.joined() + "<td>"
         let body = rows.map { row in
             "\n<tr><th>\(escaped(row.label))" + (hasDrawings ? "<td class=drawn>\(row.svg)" : "")
                 + row.cells.map { "<td class=x>\(escaped($0))" }.joined()
                 + "<td class=\"mark \(row.tone.rawValue)\">\(escaped(row.mark))"
         }
-        return "<article><h2>\(escaped(title))</h2><p class=dim>\(escaped(settings.joined(separator: ", ")))</p>"
-            + "<table><thead>\(head)<tbody>\(body.joined())</table>\n<p>\(HTMLRenderer.prose(conclusion))</p></article>\n"
+        let table = "<table><thead>\(head)<tbody>\(body.joined())</table>"
+        let sentences = ([conclusion] + remarks).filter { !$0.isEmpty }.map { "<p>\(HTMLRenderer.prose($0))</p>" }
+        let style = !corner.isEmpty ? " class=sweep" : widestBar > 20 ? " class=long" : ""
+        return
+            "<article\(style)><h2>\(escaped(title))</h2><p class=dim>\(escaped(settings.joined(separator: ", ")))</p>"
+            + (essentialColumns > 1 ? "<div class=scroll>\(table)</div>" : table)
+            + "\n\(sentences.joined())\(distributions?.html ?? "")</article>\n"
     }
 
     /// The board as a table, for Markdown.
     var table: Table {
-        let titles = ["", hasSeries ? Self.seriesTitle : ""] + columns.map { "#\($0)" } + [""]
+        let titles = [corner, hasSeries ? seriesTitle : ""] + columns.map { "#\($0)" } + [""]
         return Table(
             caption: settings.joined(separator: ", "), titles,
             rows.map { [$0.label, $0.drawing(width: 16)] + $0.cells + [$0.mark] })
@@ -33,7 +38,9 @@ extension Board {
         article tbody th{padding-left:0;white-space:normal;overflow-wrap:anywhere;min-width:7.5em}
         article .drawn{width:32%}article svg{display:block;width:100%;height:16px}article .drawn+td{font-weight:600}
         article td:last-child{min-width:0;white-space:normal;padding-left:4px}
-        @media(max-width:600px){article{padding:10px 10px 4px}article .drawn{width:24%}article:has(.mark.bad) .x+.x{display:none}article .x+.x+.x{display:none}}
+        article.long .drawn{width:60%}article.long tbody th{white-space:nowrap}article.sweep thead td{padding-left:0}
+        article.sweep .drawn{min-width:44px}article.sweep .drawn+td{font-weight:400}article.sweep tbody th{min-width:0;white-space:nowrap}
+        @media(max-width:600px){article{padding:10px 10px 4px}article .drawn{width:24%}article:has(.mark.bad)>table .x+.x{display:none}article>table .x+.x+.x{display:none}}
         """
 }
 

@@ -7,6 +7,8 @@ import Verification
 struct Canvas {
     private(set) var height: Double
     private(set) var elements: [String] = []
+    /// The room on its left for the labels of an axis, in pixels.
+    var gutter = 0.0
 
     init(height: Double) { self.height = height }
 
@@ -118,9 +120,9 @@ enum ChartPicture {
             for first in stride(from: 0, to: parts.count, by: columns) {
                 let row = parts[first..<min(first + columns, parts.count)]
                 for (place, part) in row.enumerated() {
-                    let x = margin + Double(place) * (column + 24)
+                    let x = margin + Double(place) * (column + 24) + part.gutter
                     body.append(
-                        "<svg x=\"\(Canvas.short(x))\" y=\"\(Canvas.short(y))\" width=\"\(Canvas.short(column))\" "
+                        "<svg x=\"\(Canvas.short(x))\" y=\"\(Canvas.short(y))\" width=\"\(Canvas.short(column - part.gutter))\" "
                             + "height=\"\(Canvas.short(part.height))\">")
                     body += part.elements + ["</svg>"]
                 }

@@ -105,7 +105,8 @@ struct HTMLRenderer {
                 "<figure><img alt=\"\(Self.escaped(chart.title))\" src=\"data:image/svg+xml;base64,\(data)\"></figure>\n"
         }
         let parts = chart.drawn.map { part in
-            "<svg role=img aria-label=\"\(Self.escaped(chart.title))\" width=\"100%\" height=\"\(Canvas.short(part.height))\">"
+            "<svg role=img aria-label=\"\(Self.escaped(chart.title))\" width=\"100%\" height=\"\(Canvas.short(part.height))\""
+                + (part.gutter > 0 ? " style=\"margin-left:\(Canvas.short(part.gutter))px\">" : ">")
                 + "\(part.elements.joined())</svg>"
         }
         let remark = chart.remark.isEmpty ? "" : "<span>\(Self.escaped(chart.remark))</span>"

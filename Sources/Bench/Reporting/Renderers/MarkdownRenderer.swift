@@ -1,7 +1,11 @@
+import Records
 import UserText
 
 /// Documents as Markdown with GitHub's tables, as pull requests and job summaries show them.
 struct MarkdownRenderer {
+    /// Whether charts appear, which refer to files beside the text.
+    var hasPictures = true
+
     /// Renders the document, with folded sections as `<details>` elements.
     func text(_ document: Document) -> String {
         var shown: Set<String> = []
@@ -26,14 +30,18 @@ struct MarkdownRenderer {
         case .notes(let notes): return notes.flatMap { [MarkdownText.plain($0), ""] }
         case .boards(let boards):
             return boards.flatMap { board in
-                let conclusion = board.conclusion.isEmpty ? [] : [Block.paragraph(board.conclusion)]
-                return lines(of: .section(board.title, [.table(board.table)] + conclusion), level: level, &shown)
+                let sentences = ([board.conclusion] + board.remarks).filter { !$0.isEmpty }.map(Block.paragraph)
+                let strips = board.distributions.map {
+                    [Block.code($0.lines(in: TextStyle(width: 90)).joined(separator: "\n"))]
+                }
+                return lines(
+                    of: .section(board.title, [.table(board.table)] + sentences + (strips ?? [])), level: level, &shown)
             }
         case .table(let table): return MarkdownText.table(table)
         case .pageOnly, .frame: return []
         case .chart(let chart):
             // Charts that share a file are one picture.
-            guard let file = chart.file, shown.insert(file).inserted else { return [] }
+            guard hasPictures, let file = chart.file, shown.insert(file).inserted else { return [] }
             return ["![\(MarkdownText.plain(chart.title))](\(file))", ""]
         case .section(let section):
             let content = section.blocks.flatMap { lines(of: $0, level: level + 1, &shown) }
@@ -89,9 +97,10 @@ enum MarkdownText {
         func line(_ cells: [String]) -> String { "| \(cells.joined(separator: " | ")) |" }
         let caption = table.caption.isEmpty ? [] : [plain(table.caption), ""]
         guard !table.rows.isEmpty else { return caption }
+        let notes = table.rows.joined().filter(\.detail.isEmpty).compactMap(\.footnote).uniqued()
         let rule = "|" + table.columns.map { $0.isNumber ? "--:|" : "---|" }.joined()
         return caption + [line(table.columns.map { plain($0.title) }), rule]
-            + table.rows.map { line($0.map(cell)) } + [""]
+            + table.rows.map { line($0.map(cell)) } + [""] + notes.flatMap { [plain($0), ""] }
     }
 
     /// Wraps text in a code fence longer than any that it contains.

@@ -4,8 +4,8 @@ extension Plot {
     /// The width of the coordinate space for lines, which is stretched to the drawing's width.
     private static let plane = 1_000.0
     private static let (head, gap, lineHeight) = (20.0, 10.0, 17.0)
-    /// Room for the text of a tick above the highest line.
-    private static let tickHeight = 15.0
+    /// Room for half the text of a tick above the highest line.
+    private static let tickHeight = 8.0
 
     /// All panels, with the axis below the last.
     var drawn: Canvas {
@@ -14,6 +14,7 @@ extension Plot {
         let ruleHeight = Double(rules.count + bands.count { !$0.text.isEmpty }) * 15
         let bottom = ruleHeight + heights.reduce(0, +)
         var drawing = Canvas(height: bottom + (x.label.isEmpty ? 16 : 32))
+        drawing.gutter = 6 + (panels.flatMap(\.axis.ticks).map { Canvas.width(of: $0.text) }.max() ?? 0)
         for band in bands {
             drawing.box(
                 x.place(band.range.lowerBound), ruleHeight, x.place(band.range.upperBound), height: bottom - ruleHeight,
@@ -41,7 +42,7 @@ extension Plot {
         var free = Double.infinity
         for index in named {
             let width = 30 + Canvas.width(of: panel.lines[index].name)
-            if free + width > 340 {
+            if free + width > 300 {
                 rows.append([])
                 free = 0
             }
@@ -91,8 +92,11 @@ extension Plot {
             drawing.line(0, y(rule.value), 1, y(rule.value), "rule")
             drawing.text(rule.text, 1, y(rule.value) - 4, "t e")
         }
-        // Draw the labels last, so that they appear on top of the lines.
-        for tick in panel.axis.ticks { drawing.text(tick.text, 0, y(tick.value) - 3, "t") }
+        for tick in panel.axis.ticks {
+            drawing.add(
+                "<text x=\"-7\" y=\"\(Canvas.short(y(tick.value) + 4))\" class=\"t e\">\(XMLText.escaped(tick.text))</text>"
+            )
+        }
     }
 
     private static func drawLegend(_ line: Line, _ left: Double, _ y: Double, in drawing: inout Canvas) {

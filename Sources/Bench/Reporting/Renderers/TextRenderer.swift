@@ -94,6 +94,7 @@ struct TextRenderer {
                 widths[widest] -= 1
             }
         }
+        if style.isWrapped, total() > style.width { return stacked(table, columns: columns) }
         func line(_ row: [String], _ tones: [Tone]?) -> String {
             let broken = columns.map { style.lines(of: row[$0], width: widths[$0]) }
             return (0..<(broken.map(\.count).max() ?? 1)).map { number in
@@ -120,6 +121,13 @@ struct TextRenderer {
         let body = zip(cells, table.rows).map { line($0, $1.map(\.tone)) }
         let notes = table.rows.flatMap { row in columns.compactMap { row[$0].footnote } }.uniqued().flatMap(wrapped)
         return (caption + [line(titles, nil), rule] + body + notes).joined(separator: "\n")
+    }
+
+    /// A line for each cell, for a terminal that is too narrow for the columns that the answer needs.
+    private func stacked(_ table: Table, columns: [Int]) -> String {
+        let rows = table.rows.map { row in columns.flatMap { wrapped("\(table.columns[$0].title): \(row[$0].text)") } }
+        let parts = (table.caption.isEmpty ? [] : [wrapped(table.caption)]) + rows
+        return parts.map { $0.joined(separator: "\n") }.joined(separator: "\n\n")
     }
 
     // MARK: Charts

@@ -45,12 +45,26 @@ public enum Report {
     /// The verdict and a short answer to each question, for a terminal.
     ///
     /// - Parameter hint: the command that prints the tables, for a last line.
-    package static func glance(at results: LoadedResults, in style: TextStyle, hint: String? = nil) -> String {
-        TextRenderer(style: style).text(RunDocument.summary(of: results, hint: hint))
+    package static func glance(
+        at results: LoadedResults, in style: TextStyle, hint: String? = nil, after early: EarlyAnswers? = nil
+    ) -> String {
+        var summary = RunSummary(results)
+        summary.early = early
+        var text = ""
+        // A single trial's histogram gets coarser until all fits on a screen.
+        for room in SingleRun.Room.all {
+            summary.room = room
+            text = TextRenderer(style: style).text(RunDocument.summary(summary, of: results, hint: hint))
+            if summary.single == nil || text.count(where: \.isNewline) <= mostLines { break }
+        }
+        return text
     }
 
-    /// Writes `report.html`, `report.md` with its pictures, `results.csv`, `results.json` and `histograms/` into a
-    /// folder. Only files that coordbench wrote are replaced.
+    /// The path of the page follows on a further line.
+    private static let mostLines = 34
+
+    /// Writes `report.html`, `report.md` with its pictures, `results.csv`, `results.json`, `summary.md`,
+    /// `tables/` and `histograms/` into a folder. Only files that coordbench wrote are replaced.
     ///
     /// - Returns: the path of `report.html`.
     @discardableResult
@@ -69,11 +83,32 @@ public enum Report {
                 try render(results, format: format, to: sink)
             }
         }
+        try files.offer("summary.md") { sink throws(RecordError) in
+            try sink(MarkdownRenderer(hasPictures: false).text(RunDocument.firstScreen(of: document)))
+        }
+        if (try? AtomicFile.makeFolder("\(folder)/tables")) != nil {
+            for table in TidyTable.all(of: results.records) {
+                try files.offer("tables/\(table.name).csv") { sink throws(RecordError) in
+                    try table.write(results.records, to: sink)
+                }
+            }
+        }
         return try files.write(document, as: "report", to: folder)
     }
 }
 
 extension OwnFiles {
+    /// Writes a file unless the user has one of that name. Released revisions left these names free.
+    fileprivate mutating func offer(
+        _ name: String, _ body: (_ sink: @escaping (String) throws(RecordError) -> Void) throws(RecordError) -> Void
+    ) throws(RecordError) {
+        do {
+            try write(to: name, body)
+        } catch {
+            guard case .notOurs = error else { throw error }
+        }
+    }
+
     /// Writes a document as a page and as Markdown, with the pictures that the latter refers to.
     ///
     /// - Returns: the path of the page.

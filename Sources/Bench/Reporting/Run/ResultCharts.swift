@@ -9,8 +9,6 @@ struct ResultCharts {
     /// The limit on charts per group; the table has all the data.
     private static let mostCharts = 6
     private static let mostRows = 40
-    /// A line needs a few points.
-    private static let fewestPoints = 3
 
     init(_ table: ResultTable, more: [(title: String, figure: Figure)] = []) { (self.table, self.more) = (table, more) }
 
@@ -21,26 +19,20 @@ struct ResultCharts {
 
     /// The charts; none for a single row.
     var charts: [Chart] {
-        if let axis = table.varying.first(where: isAxis) { return lines(over: axis) }
+        if let sweep = Sweep.of(table.rows) {
+            let contest = Contest(rows: table.rows)
+            return [sweep.chart(of: (contest.isOpenLoop ? [] : [contest.speed]) + [.p99] + more.map(\.figure))]
+        }
         let parts = table.parts(by: table.independent)
         guard table.rows.count > 1, parts.count <= Self.mostCharts else { return [] }
         return parts.compactMap { $0.rows.count > 1 ? sideBySide($0.rows, title: $0.title) : nil }
     }
 
-    private func isAxis(_ setting: Setting) -> Bool {
-        guard setting.name != Setting.system.name else { return false }
-        return Dictionary(grouping: table.rows, by: \.name).values.contains { rows in
-            Set(rows.compactMap { setting.number($0.plan) }).count >= Self.fewestPoints
-        }
-    }
-
-    // MARK: Side by side
-
     private func sideBySide(_ rows: [ResultRow], title: String) -> Chart? {
         let contest = Contest(rows: rows)
         let isPlaced = rows.allSatisfy { !$0.plan.subject.hasUsers }
         let order = contest.isOpenLoop ? Figure.p99 : contest.speed
-        let direction = isPlaced || contest.isOpenLoop ? 1.0 : -1
+        let direction = order.isHigherBetter ? -1.0 : 1
         let shown = rows.compactMap { row in order.reading(of: row).map { (row, direction * $0.middle) } }
             .sorted { $0.1 < $1.1 }.prefix(Self.mostRows).map(\.0)
         guard shown.count > 1 else { return nil }
@@ -113,63 +105,4 @@ struct ResultCharts {
             marks: marks)
     }
 
-    // MARK: Lines
-
-    /// Throughput and latency over a number that was varied, a line for each system.
-    private func lines(over axis: Setting) -> [Chart] {
-        let others = table.independent.filter { $0.name != axis.name }
-        let isOffered = axis.name == "offered"
-        return table.parts(by: others).prefix(Self.mostCharts).map { part in
-            let systems = part.rows.orderedGroups { $0.name }
-            func panel(_ title: String, _ figure: Figure, isPower: Bool) -> Plot.Panel? {
-                let lines = systems.enumerated().map { colour, system in
-                    let points = system.members.compactMap { row -> Plot.Point? in
-                        guard let x = axis.number(row.plan), let y = figure.reading(of: row),
-                            y.certainty != .tooFewSamples
-                        else { return nil }
-                        let isSure = row.tone == .plain && y.certainty == .measured
-                        return Plot.Point(x: x, y: y.middle, mark: isSure ? .full : .hollow)
-                    }
-                    return Plot.Line(name: system.key, colour: colour, points: points.sorted { $0.x < $1.x })
-                }
-                let values = lines.flatMap { $0.points.map(\.y) }
-                guard !values.isEmpty else { return nil }
-                let text = figure.format
-                return Plot.Panel(
-                    title: title, axis: isPower ? .powers(of: values, text: text) : .fromZero(of: values, text: text),
-                    lines: lines, height: 170)
-            }
-            let panels =
-                [
-                    isOffered || (!more.isEmpty && Contest(rows: part.rows).isOpenLoop)
-                        ? nil : panel(Self.unit(of: part.rows), .throughput, isPower: isWide(part.rows)),
-                    panel("99th percentile of latency", .p99, isPower: true),
-                ] + more.map { panel($0.title, $0.figure, isPower: false) }
-            let values = Set(part.rows.compactMap { axis.number($0.plan) }).sorted()
-            let ticks = values.map { value in
-                Axis.Tick(value: value, text: isOffered ? HumanUnits.rate(value) : HumanUnits.number(value))
-            }
-            let isSpread = (values.last ?? 1) > 8 * (values.first ?? 1)
-            let (low, high) = (values.first ?? 0, values.last ?? 1)
-            let scale: Axis.Scale = isSpread && low > 0 ? .logarithmic(low...high) : .linear(low...high)
-            return Chart(
-                title: part.title.isEmpty
-                    ? "Over \(axis.title)"
-                    : "\(part.title.prefix(1).uppercased())\(part.title.dropFirst()), over \(axis.title)",
-                remark: "A hollow point isn't proved correct, isn't valid or is a lower bound.",
-                drawing: .plot(
-                    Plot(x: Axis(label: axis.title, scale: scale, ticks: ticks), panels: panels.compactMap { $0 })))
-        }
-    }
-
-    /// Whether the throughputs span enough to need a logarithmic scale.
-    private func isWide(_ rows: [ResultRow]) -> Bool {
-        let rates = rows.compactMap { Figure.throughput.reading(of: $0)?.middle }.filter { $0 > 0 }
-        return (rates.max() ?? 1) > 20 * (rates.min() ?? 1)
-    }
-}
-
-extension Setting {
-    /// The setting's axis label.
-    fileprivate var title: String { name == "offered" ? "operations offered a second" : name }
 }

@@ -1,3 +1,4 @@
+import Measurement
 import Analysis
 import Records
 import Verification
@@ -7,7 +8,9 @@ struct ResultRow: Sendable {
     /// Each repetition, all kinds of operation together.
     let repetitions: [MetricRow]
     /// The version that an external server reported, or else the variant.
-    let name: String
+    var name: String
+    /// Whether it is the point of a sweep at which one user has a lock to itself. Its unknown verdict is then no doubt.
+    private(set) var isUncontended = false
 
     init(repetitions: [MetricRow]) {
         self.repetitions = repetitions
@@ -27,7 +30,11 @@ struct ResultRow: Sendable {
     /// apart.
     static func all(of records: [TrialRecord]) -> [ResultRow] {
         records.orderedGroups { $0.plan.group }.flatMap { group -> [ResultRow] in
-            CellTrials.grouping(group.members).map { ResultRow(repetitions: $0.members.map(MetricRow.whole)) }
+            CellTrials.grouping(group.members).map { _, members in
+                var row = ResultRow(repetitions: members.map(MetricRow.whole))
+                row.isUncontended = members.allSatisfy { $0.isUncontendedBase(among: group.members) }
+                return row
+            }
         }
     }
 
@@ -36,6 +43,11 @@ struct ResultRow: Sendable {
 
     /// The worst verdict.
     var verdict: Verdict { Verdict.combined(records.map(\.verdict)) }
+
+    var isUnproved: Bool { verdict.isUnknown && !isUncontended }
+
+    /// The latencies of all repetitions together.
+    var latency: LatencyHistogram { repetitions.reduce(into: .packed()) { $0.add($1.operation.latency) } }
 
     /// The properties that have the row's verdict: all that were tested if it is correct, else those that spoil it.
     var properties: String {
@@ -64,7 +76,7 @@ struct ResultRow: Sendable {
 
     /// The verdict unless it is correct, and the gravest reason why the row isn't valid.
     var doubts: [String] {
-        (verdict.isViolated ? ["violated"] : verdict.isUnknown ? ["unproved"] : [])
+        (verdict.isViolated ? ["violated"] : isUnproved ? ["unproved"] : [])
             + (gravestDoubt.map { [$0.rawValue] } ?? [])
     }
 
@@ -81,7 +93,7 @@ struct ResultRow: Sendable {
     /// How bad the row's verdict and validity are.
     var tone: Tone {
         if verdict.isViolated { return .bad }
-        return verdict.isCorrect && objections.isEmpty ? .plain : .doubt
+        return !isUnproved && objections.isEmpty ? .plain : .doubt
     }
 }
 

@@ -114,7 +114,7 @@ enum PercentileText {
 
     /// Formats a percentile with its interval, or returns nil if there are no samples.
     ///
-    /// `n/a` means too few independent samples, and `±?` too few intervals to estimate their number. `≥ 2.97 s` means
+    /// `n/a` means too few independent samples, and `no interval` too few intervals to estimate their number. `≥ 2.97 s` means
     /// that the percentile falls among unserved operations, or that a closed loop hides a stall from it.
     static func cell(_ row: MetricRow, quantile: Double) -> Table.Cell? {
         guard let value = row.operation.latency(atQuantile: quantile) else { return nil }
@@ -133,7 +133,7 @@ enum PercentileText {
                 footnote: "n/a: too few independent samples; use "
                     + (row.plan.requests == nil ? "a longer --duration" : "more --requests"))
         case .unbounded: return Table.Cell(text: "≥ \(point)")
-        case .dependenceUnknown: return Table.Cell(text: point, detail: "±?")
+        case .dependenceUnknown: return Table.Cell(text: point, detail: "no interval")
         }
     }
 }

@@ -28,11 +28,17 @@ enum RunDocument {
                 + rest.map(\.folded), subtitle: summary.single?.settings ?? "")
     }
 
+    /// The page without its folded sections.
+    static func firstScreen(of page: Document) -> Document {
+        var first = page
+        first.blocks.removeAll { if case .section(let section) = $0 { section.fold == .always } else { false } }
+        return first
+    }
+
     /// The first screen of a terminal.
     ///
     /// - Parameter hint: the command that prints the details; nil if they follow.
-    static func summary(of results: LoadedResults, hint: String?) -> Document {
-        let summary = RunSummary(results)
+    static func summary(_ summary: RunSummary, of results: LoadedResults, hint: String?) -> Document {
         let hidden = summary.safety == nil ? Question.all(of: results.records).hidden : 0
         let more = hidden == 0 ? "All tables" : "All tables, with \(hidden) more comparison\(hidden == 1 ? "" : "s")"
         let blocks = summary.findings + summary.caveats(ending: hint.map { [Sentence(text: "\(more): \($0)")] } ?? [])
@@ -91,7 +97,7 @@ enum RunDocument {
         ]
         facts += fact(records.count(where: \.verdict.isViolated), "violated", "a promise was broken", .bad)
         facts += fact(records.count(where: \.verdict.isCorrect), "correct", "proved on their own histories", .good)
-        facts += fact(records.count(where: \.verdict.isUnknown), "unproved", "which is not a pass", .doubt)
+        facts += fact(records.unproved.count, "unproved", "which is not a pass", .doubt)
         let invalid = records.filter { !$0.doubts.isEmpty }
         let reasons = invalid.flatMap(\.doubts).map(\.rawValue)
         let counts = Set(reasons).map { reason in (-reasons.count { $0 == reason }, reason) }
@@ -230,7 +236,7 @@ enum RunDocument {
             topic: "In parentheses",
             text:
                 "The 95 % interval, dependence between neighbouring operations accounted for, or the lowest and the highest"
-                + " repetition. \"needs N independent samples\": neighbouring operations are alike, so even many can count as few. ±?: it was too short"
+                + " repetition. \"needs N independent samples\": neighbouring operations are alike, so even many can count as few. \"no interval\": it was too short"
                 + " to tell how many it held."),
         Sentence(
             topic: "≥",

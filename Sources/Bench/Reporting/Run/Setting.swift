@@ -73,9 +73,9 @@ struct Setting: Sendable {
     }()
 
     private static let threads = Setting(
-        "threads", cell: { $0.subject.hasThreads ? "\($0.clients)" : nil },
-        phrase: { $0.subject.hasThreads ? count($0.clients, "thread") : nil },
-        number: { $0.subject.hasThreads ? Double($0.clients) : nil })
+        "threads", cell: { $0.subject.hasConnections ? nil : "\($0.clients)" },
+        phrase: { $0.subject.hasConnections ? nil : count($0.clients, "thread") },
+        number: { $0.subject.hasConnections ? nil : Double($0.clients) })
 
     /// How a report shows a setting; nil if it has no column and no phrase.
     private static func words(for setting: TrialSetting) -> Setting? {
@@ -138,7 +138,8 @@ struct Setting: Sendable {
         case .think:
             Setting(
                 "think", cell: { $0.thinkText == "0" ? nil : $0.thinkText },
-                phrase: { $0.thinkText == "0" ? nil : "pause \($0.thinkText)" })
+                phrase: { $0.thinkText == "0" ? nil : "pause \($0.thinkText)" },
+                number: { Double($0.think.meanNanoseconds) })
         case .mix:
             Setting(
                 "operations", cell: { $0.population == nil ? $0.mixWords : nil })
@@ -161,7 +162,7 @@ struct Setting: Sendable {
                     $0.subject.hasConnections && $0.family == .consensus && TrialSetting.valueSize.matters(to: $0)
                         && $0.mixes(anyOf: $0.profile.kindsWithValues)
                         ? "values of \($0.workload.valueSize) bytes" : nil
-                })
+                }, number: { if case .fixed(let bytes) = $0.workload.valueSize { Double(bytes) } else { nil } })
         case .transaction:
             Setting(
                 "transaction", cell: { $0.workload.transaction.map { "\($0)" } },
@@ -184,7 +185,7 @@ struct Setting: Sendable {
                 "window", cell: { DurationText.write($0.windowNanoseconds) },
                 phrase: {
                     "\($0.requests == nil ? "" : "at most ")\(Quantity.describe(nanoseconds: $0.windowNanoseconds)) long"
-                })
+                }, number: { Double($0.windowNanoseconds) })
         case .requests:
             Setting(
                 "requests", cell: { $0.requests.map { HumanUnits.count($0) } },
@@ -203,6 +204,11 @@ struct Setting: Sendable {
             Setting(
                 "judged", cell: { $0.isJudged ? nil : "no" }, phrase: { $0.isJudged ? nil : "not judged" })
         case .keyPrefix, .warmUp, .findMax, .findMaxTolerance, .seed, .repetitions, .group, .question, .answer: nil
+        case .syncLatency:
+            given(setting) { $0.syncLatency?.slowShare ?? 0 > 0 ? nil : $0.syncLatency?.usualNanoseconds ?? 0 }
+        case .bandwidth: given(setting) { $0.linkBytesPerSecond }
+        case .diskBandwidth: given(setting) { $0.diskBytesPerSecond }
+        case .capacity: given(setting) { $0.capacity?.perSecond }
         default: given(setting)
         }
     }
@@ -213,7 +219,8 @@ struct Setting: Sendable {
     ) -> Setting {
         Setting(
             name, cell: { isShown($0) ? HumanUnits.duration(Double(value($0))) : nil },
-            phrase: { isShown($0) ? "\(name) \(HumanUnits.duration(Double(value($0))))" : nil })
+            phrase: { isShown($0) ? "\(name) \(HumanUnits.duration(Double(value($0))))" : nil },
+            number: { Double(value($0)) })
     }
 
     private static func added(_ name: String, _ value: @escaping @Sendable (PlannedTrial) -> UInt64?) -> Setting {
@@ -221,12 +228,15 @@ struct Setting: Sendable {
     }
 
     /// A setting that is shown as its flag takes it, unless it has its default.
-    private static func given(_ setting: TrialSetting) -> Setting {
+    private static func given(
+        _ setting: TrialSetting, number: @escaping @Sendable (PlannedTrial) -> UInt64? = { _ in nil }
+    ) -> Setting {
         let name = setting.name.replacing("-", with: " ")
         let text: @Sendable (PlannedTrial) -> String? = {
             setting.text(for: $0).flatMap { $0 == TrialSetting.usualText ? nil : $0 }
         }
-        return Setting(name, cell: text, phrase: { text($0).map { "\(name) \($0)" } })
+        return Setting(
+            name, cell: text, phrase: { text($0).map { "\(name) \($0)" } }, number: { number($0).map { Double($0) } })
     }
 
     private static func count(_ number: Int, _ thing: String) -> String {

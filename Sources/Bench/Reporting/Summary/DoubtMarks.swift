@@ -7,7 +7,7 @@ struct DoubtMarks {
 
     /// The row's verdict unless it is correct, and the sign of its gravest doubt.
     mutating func mark(of row: ResultRow) -> String {
-        let verdict = row.verdict.isViolated ? ["VIOLATED"] : row.verdict.isUnknown ? ["unproved"] : []
+        let verdict = row.verdict.isViolated ? ["VIOLATED"] : row.isUnproved ? ["unproved"] : []
         guard let reason = row.gravestDoubt else { return verdict.joined() }
         if !reasons.contains(reason) { reasons.append(reason) }
         return (verdict + [sign(of: reason)]).joined(separator: " ")

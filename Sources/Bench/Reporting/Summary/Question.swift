@@ -4,39 +4,54 @@ import Records
 /// A contest as the summary shows it: its question, and the few figures that answer it.
 struct Question {
     let contest: Contest
-    private let topic: Topic
+    let topic: Topic
     /// The settings that tell it from the other contests of its group.
     private let place: String
+    /// Nil unless the rows are the points of curves.
+    var sweep: Sweep?
+    /// The rows of its group under other loads. Their bars have the same scale.
+    var neighbours: [ResultRow] = []
 
     /// The most contests of a summary, unless there are more groups.
     private static let mostShown = 8
-    private static let mostRows = 16
+
     private static let mostFigures = 3
 
     /// The questions in the order of the plan, and the number of contests that are left to the details.
-    static func all(of records: [TrialRecord]) -> (shown: [Question], hidden: Int) {
+    ///
+    /// - Parameter groupCount: the number of groups in the whole run, if these are only some.
+    static func all(of records: [TrialRecord], groupCount: Int? = nil) -> (shown: [Question], hidden: Int) {
         let groups = Topic.sorting(records).flatMap { topic, records in
-            records.orderedGroups(by: \.plan.group).map { _, records in
-                let struck = Contest.alikeStruck(in: records)
-                return (
-                    topic: topic, contests: Contest.all(of: records, under: records[0].plan.group).byWeight + struck
-                )
-            }
+            records.orderedGroups(by: \.plan.group).map { all(inGroup: $1, topic) }
         }
-        let each = max(1, mostShown / max(1, groups.count))
-        let shown = groups.flatMap { topic, contests in
+        let each = max(1, mostShown / max(1, groupCount ?? groups.count))
+        let shown = groups.flatMap { questions in
             // Faults are a question of their own, and bad news is never hidden.
-            let firstStruck = contests.firstIndex { !$0.rows[0].plan.faults.isEmpty }
-            return contests.indices.filter {
-                $0 < each || $0 == firstStruck || contests[$0].rows.contains(where: \.hasBadNews)
-            }
-            .map { Question(contest: contests[$0], topic: topic, place: contests.count > 1 ? contests[$0].place : "") }
+            let firstStruck = questions.firstIndex { !$0.plan.faults.isEmpty }
+            return questions.indices.filter {
+                $0 < each || $0 == firstStruck || questions[$0].contest.rows.contains(where: \.hasBadNews)
+            }.map { questions[$0] }
         }
-        let all = groups.reduce(0) { $0 + $1.contests.count }
-        return (shown.sorted { $0.plan.number < $1.plan.number }, all - shown.count)
+        return (shown.sorted { $0.plan.number < $1.plan.number }, groups.joined().count - shown.count)
     }
 
-    private var plan: PlannedTrial { contest.rows[0].plan }
+    private static func all(inGroup records: [TrialRecord], _ topic: Topic) -> [Question] {
+        let calm = ResultRow.all(of: records.filter { $0.plan.search == nil && $0.plan.faults.isEmpty })
+        let sweep = Sweep.of(calm)
+        let unstruck =
+            sweep == nil ? Contest.all(among: calm, under: records[0].plan.group).byWeight : [Contest(rows: calm)]
+        let contests = unstruck + Contest.alikeStruck(in: records)
+        return contests.enumerated().map { index, contest in
+            var question = Question(contest: contest, topic: topic, place: contests.count > 1 ? contest.place : "")
+            if index < unstruck.count {
+                question.sweep = sweep
+                question.neighbours = calm
+            }
+            return question
+        }
+    }
+
+    var plan: PlannedTrial { contest.rows[0].plan }
 
     /// The first fault in the past tense; nil unless it was the same in all rows.
     private var event: String? {
@@ -45,9 +60,13 @@ struct Question {
         return events.count == 1 ? events[0].map { $0 + more } : nil
     }
 
-    private var title: String {
+    var title: String {
         let usual =
-            if plan.faults.isEmpty {
+            if let sweep {
+                (figures[0].title == Figure.fullest.title ? "Balance" : heading(of: figures[0]).capitalisedSentence)
+                    + " over \(sweep.quantity.title)"
+                    + (plan.group.isEmpty ? "" : ": \(plan.group)")
+            } else if plan.faults.isEmpty {
                 topic.name
                     + (plan.group.isEmpty || plan.group.lowercased() == topic.name.lowercased()
                         ? "" : ": \(plan.group)")
@@ -75,8 +94,9 @@ struct Question {
             contest.rows.allSatisfy { figure.reading(of: $0)?.certainty != .tooFewSamples }
         }
         var usual = contest.isOpenLoop ? [latency, .p50] : [contest.speed, latency]
-        if !plan.subject.hasUsers { usual = [.lookup] }
-        var own = topic.answers + usual.compactMap(\.self) + topic.sideFigures
+        if !plan.subject.hasUsers { usual = (variesBalance ? [.fullest] : []) + [contest.speed] }
+        let showsFairness = isUnfair || contest.rows.contains(where: \.plan.runsThreads)
+        var own = topic.answers + usual.compactMap(\.self) + topic.sideFigures + (showsFairness ? [.fairness] : [])
         if !plan.faults.isEmpty {
             let ofOrder =
                 plan.beginsWithOrder
@@ -96,62 +116,30 @@ struct Question {
                 && contest.rows.contains { figure.reading(of: $0)?.certainty != .tooFewSamples }
         }
         let all = ([given].compactMap(\.self) + shown).orderedGroups(by: \.title).map(\.members[0])
-        return all.isEmpty ? [.throughput] : Array(all.prefix(Self.mostFigures))
+        let chosen = all.isEmpty ? [.throughput] : all.prefix(Self.mostFigures)
+        // A count of broken exclusions outranks the family's own figures.
+        let first = [chosen[0]] + (essentialFigures.isEmpty ? [] : chosen.filter(\.hidesZero))
+        return (first + essentialFigures + chosen).orderedGroups(by: \.title).map(\.members[0])
     }
 
-    func board(_ marks: inout DoubtMarks) -> Board {
-        let (figures, labels) = (figures, RowLabels(contest.rows))
-        let conclusion = Conclusion(contest: contest, labels: labels, figure: figures[0])
-        let winner = conclusion.winner
-        func order(_ row: ResultRow) -> (Int, Double) {
-            guard let reading = figures[0].reading(of: row) else { return (2, 0) }
-            return (row.verdict.isViolated ? 1 : 0, figures[0].isHigherBetter ? -reading.middle : reading.middle)
-        }
-        // One system under several loads keeps the order of its loads.
-        let isSweep = !contest.hasSeveralSystems && plan.faults.isEmpty
-        let rows = (isSweep ? contest.rows : contest.rows.sorted { order($0) < order($1) }).prefix(Self.mostRows)
-        let largest = rows.compactMap { figures[0].reading(of: $0)?.middle }.max() ?? 0
-        // A long promise has no room here. The sentence names it if the winner's is weaker.
-        let made = Set(rows.compactMap { $0.records[0].promise })
-        let promises =
-            made.count > 1 && made.allSatisfy { promise in promise.count <= 20 }
-            && rows.count { labels[$0].contains($0.records[0].promise ?? "") } < 2
-        // A count of events means little without the promise, so that then comes next.
-        func adding(_ promise: String, to texts: [String]) -> [String] {
-            guard promises else { return texts }
-            return figures[0].eventWords == nil ? texts + [promise] : [texts[0], promise] + texts.dropFirst()
-        }
-        let hasSeries = figures[0].unendedWords != nil || (rows.count == 1 && plan.subject.hasConnections)
-        let more = contest.rows.count - rows.count
-        return Board(
-            title: title, settings: labels.settings,
-            columns: adding("promise", to: figures.map(heading)),
-            rows: rows.map { row in
-                let reading = figures[0].reading(of: row).flatMap { $0.certainty == .tooFewSamples ? nil : $0 }
-                let served = row.plan.faults.isEmpty ? row.servedWords : nil
-                return Board.Row(
-                    label: labels[row],
-                    share: rows.count > 1 && largest > 0 ? reading.map { $0.middle / largest } : nil,
-                    series: !hasSeries
-                        ? [] : Strip.levels(of: TrialTimeline.steps(of: row.records[0], most: 100).map(\.perSecond)),
-                    cells: adding(row.records[0].promise ?? "–", to: figures.map { Self.text(of: $0, in: row) }),
-                    mark: ([marks.mark(of: row)] + [served].compactMap(\.self)).filter { !$0.isEmpty }.joined(
-                        separator: " "),
-                    tone: row.tone, isWinner: row.plan == winner?.plan)
-            }, conclusion: conclusion.sentence + (more > 0 ? " The details have \(more) more rows." : ""))
+    /// The figures that no width drops, besides the answer.
+    var essentialFigures: [Figure] {
+        plan.faults.isEmpty ? topic.ownFigures.filter { $0.isShown(for: contest.rows) } : []
     }
 
-    private static func text(of figure: Figure, in row: ResultRow) -> String {
-        guard let reading = figure.reading(of: row) else { return "–" }
-        if figure.title == Figure.worstOutage.title, let kind = row.kindWithoutService {
-            return "\(reading.text) (\(kind))"
-        }
-        let isUnrecovered = figure.title == Figure.recovery.title && reading.certainty == .lowerBound
-        return isUnrecovered ? "not in \(reading.number)" : reading.text
+    /// Below this index, the clients' shares are worth a word.
+    static let unfair = 0.9
+
+    /// Whether equal clients got unequal shares. In an open loop the arrivals decide those.
+    var isUnfair: Bool {
+        plan.isClosedLoop && plan.population == nil
+            && contest.rows.contains { Figure.fairness.value(of: $0) ?? 1 < Self.unfair }
     }
 
-    private func heading(of figure: Figure) -> String {
-        figure.title == Figure.throughput.title ? plan.profile.work ?? figure.title : figure.heading ?? figure.title
+    /// Whether an option was swept that changes how evenly keys are placed.
+    private var variesBalance: Bool {
+        sweep?.quantity.isOption == true
+            && sweep?.lines.contains { Set($0.rows.map(Figure.fullest.value)).count > 1 } == true
     }
 }
 
@@ -182,23 +170,33 @@ extension Contest {
 extension TrialRecord {
     /// Whether over a twentieth of the window's arrivals were still unanswered at its end.
     fileprivate var fellBehind: Bool {
-        guard let timeline, arrivals.offered >= 100, timeline.intervalNanoseconds > 0 else { return false }
-        let answered = timeline.completedPerInterval.prefix(Int(windowNanoseconds / timeline.intervalNanoseconds))
-        let share = Double(answered.count) * Double(timeline.intervalNanoseconds) / Double(max(1, windowNanoseconds))
-        return answered.count > 1 && plan.isSteadyLoad
-            && Double(answered.reduce(0, +)) < 0.95 * share * Double(arrivals.offered)
+        timeline?.count ?? 0 > 1 && arrivals.offered >= 100 && plan.isSteadyLoad && hasKeptUp == false
+    }
+
+    /// Whether the window answered about as many operations as arrived in it; nil with too few to tell.
+    ///
+    /// An abort is an answer, and the release of a lock is no arrival.
+    var hasKeptUp: Bool? {
+        let work = operations.filter(\.addsToThroughput)
+        let followUps = operations.filter { !$0.addsToThroughput }.reduce(0) {
+            $0 + Double($1.completed) + Double($1.errorCount)
+        }
+        let arrived = Double(arrivals.offered) - followUps
+        let answered = work.reduce(0) { $0 + Double($1.completedInWindow ?? $1.completed) }
+        return arrived < 20 ? nil : answered >= 0.95 * arrived
     }
 }
 
 extension ResultRow {
     /// The kind of operation whose outage was the worst in every repetition, while others were served.
-    fileprivate var kindWithoutService: String? {
+    var kindWithoutService: String? {
         let kinds = records.map { FirstFault($0)?.kindOfWorstOutage }.uniqued()
         return kinds.count == 1 ? kinds[0] : nil
     }
 
     fileprivate var hasBadNews: Bool {
-        !verdict.isCorrect || gravestDoubt?.isOfMachine == false || records.contains(where: \.hasExplainedErrors)
+        verdict.isViolated || isUnproved || gravestDoubt?.isOfMachine == false
+            || records.contains(where: \.hasExplainedErrors)
     }
 }
 
@@ -207,7 +205,7 @@ extension Figure {
     static func answering(_ name: String, among more: [Figure]) -> Figure? {
         let own = ["outage": worstOutage, "blocked": blocked, "anomalies": anomalies, "recovery_ns": recovery]
         if let known = own[name]
-            ?? (usual + more + ofFaults + [staleReads, meanLatency]).first(where: { $0.metric == name })
+            ?? (usual + more + ofFaults + [staleReads, meanLatency, p90, longest]).first(where: { $0.metric == name })
         {
             return known
         }

@@ -91,7 +91,7 @@ struct RowLabels {
     @Sendable private static func load(_ row: ResultRow) -> String? {
         let plan = row.plan
         if let rate = plan.offeredPerSecond { return "\(HumanUnits.rate(rate)) offered" }
-        if plan.subject.hasThreads {
+        if plan.runsThreads {
             let processors = row.records[0].host.flatMap { $0.processorCount < plan.clients ? $0.processorCount : nil }
             return "\(plan.clients) thread\(plan.clients == 1 ? "" : "s")"
                 + (processors.map { " on \($0) processor\($0 == 1 ? "" : "s")" } ?? "")

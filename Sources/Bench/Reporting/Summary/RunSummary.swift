@@ -5,6 +5,11 @@ struct RunSummary {
     private let results: LoadedResults
     private let rows: [ResultRow]
 
+    /// Nil to leave out a single trial's histogram.
+    var room: SingleRun.Room? = SingleRun.Room()
+    /// The answers that a terminal has shown already.
+    var early: EarlyAnswers?
+
     /// The most violations that are told with their operations. A few more get their headline.
     private static let mostStories = (told: 1, named: 5)
 
@@ -22,7 +27,7 @@ struct RunSummary {
     var verdict: Sentence {
         let records = results.records
         guard !records.isEmpty else { return Sentence(text: "No trial was measured.", tone: .doubt) }
-        let (wrong, unknown) = (records.count(where: \.verdict.isViolated), records.count(where: \.verdict.isUnknown))
+        let (wrong, unknown) = (records.count(where: \.verdict.isViolated), records.unproved.count)
         func part(_ count: Int) -> String {
             records.count == 1
                 ? "The trial" : count == records.count ? "All \(count) trials" : "\(count) of \(records.count) trials"
@@ -38,6 +43,9 @@ struct RunSummary {
         let down = records.count { $0.endsWithoutService && $0.plan.search == nil }
         if down > 0 {
             return Sentence(text: "\(part(down)) ended before service was back. No answer was wrong.", tone: .doubt)
+        }
+        if case let contended = records.count(where: \.verdict.isCorrect), contended < records.count {
+            return Sentence(text: "Every contended trial kept its promises. A lone client tests nothing.", tone: .good)
         }
         guard let row = single?.row else {
             let isFinal = rows.allSatisfy { $0.verdictCell.text == $0.verdict.word }
@@ -65,13 +73,31 @@ struct RunSummary {
         let told = stories.prefix(Self.mostStories.told).flatMap(\.blocks)
         if let single {
             let fault = single.findings
-            return told + [.table(single.figures)] + (fault.isEmpty ? [] : [.sentences(fault)]) + single.timeline
-                + single.distributions
+            let latency = room.map(single.latency) ?? []
+            // After a fault, the course over time is the answer.
+            let body = fault.isEmpty ? latency + single.timeline : [.sentences(fault)] + single.timeline + latency
+            return told + [.table(single.figures)] + body + single.distributions
         }
-        var marks = DoubtMarks()
-        let boards = Question.all(of: results.records).shown.map { $0.board(&marks) }
+        var marks = early?.marks ?? DoubtMarks()
+        let all = Question.all(of: results.records).shown
+        let questions = all.filter { early?.groups.contains($0.plan.group) != true }
+        let boards = questions.flatMap { $0.boards(&marks, isBrief: all.count > 2) }
         return told + SaturationCurves.answers(in: results.records) + (boards.isEmpty ? [] : [.boards(boards)])
-            + marks.legend
+            + marks.legend + questions.compactMap(\.chart).map(Block.chart)
+    }
+
+    /// Says that the chosen answer wasn't measured, and where else rings can be measured.
+    private var pointers: [Sentence] {
+        var texts: [String] = []
+        if let plan = rows.first?.plan, plan.givenQuestion == nil, let name = plan.givenAnswer,
+            let figure = Figure.answering(name, among: []), rows.allSatisfy({ figure.reading(of: $0) == nil })
+        {
+            texts.append("No trial has measured \(name).")
+        }
+        if !rows.isEmpty, rows.allSatisfy({ !$0.plan.subject.hasUsers }) {
+            texts.append("For a ring that serves over sockets: coordbench run sharded-store")
+        }
+        return texts.map { Sentence(text: $0) }
     }
 
     /// Says why the first trial that ended without service did so, and how many did.
@@ -115,7 +141,7 @@ struct RunSummary {
             + LockFailureTable.untestedPromises(of: results.records)
             + LockFailureTable.briefAnswer(of: results.run.lockFailures ?? [])
             + (doubts ?? []) + Doubts.besidesValidity(for: results, explainsVerdicts: results.records.count > 1)
-            + Doubts.brief(for: results.records).map { Sentence(text: $0) } + ending
+            + Doubts.brief(for: results.records).map { Sentence(text: $0) } + pointers + ending
         return (sentences.isEmpty ? [] : [.sentences(sentences)])
             + stories.prefix(Self.mostStories.told).map { .command("To run the violated trial again:", $0.command) }
     }

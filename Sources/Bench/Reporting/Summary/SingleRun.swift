@@ -2,10 +2,20 @@ import Records
 
 /// The summary of a run with one row: its figures, their course over time, their distribution, and the clients' shares.
 struct SingleRun {
+    /// The part of a screen that is left for the latency.
+    struct Room {
+        var buckets = 12
+        var hasPercentiles = true
+
+        /// From the largest to none.
+        static let all: [Room?] =
+            [12, 10, 9, 8, 7, 6, 4].map { Room(buckets: $0) }
+            + [12, 8, 4].map { Room(buckets: $0, hasPercentiles: false) } + [nil]
+    }
+
     let row: ResultRow
     private var record: TrialRecord { row.records.first(where: \.verdict.isViolated) ?? row.records[0] }
 
-    private static let mostClients = 64
     private static let mostFigures = 7
 
     var settings: String {
@@ -19,9 +29,14 @@ struct SingleRun {
 
     var figures: Table {
         let topic = Topic.sorting(row.records)[0].topic
-        let usual = row.plan.subject.hasUsers ? [Figure.throughput, .p50, .p99, .p999, .errors, .fairness] : [.lookup]
-        let shown = (topic.answers + usual + topic.sideFigures + topic.charted.map(\.figure)).orderedGroups(by: \.title)
-            .map(\.members[0]).filter { $0.isShown(for: [row]) }.prefix(Self.mostFigures)
+        let speed = Contest(rows: [row]).speed
+        let given = row.plan.givenAnswer.flatMap { Figure.answering($0, among: topic.figures) }.map { [$0] } ?? []
+        let usual =
+            [speed] + (row.plan.subject.hasUsers ? [.p50, .p99, .errors] : [.lookup]) + topic.ownFigures + [.fairness]
+        let shown = (given + topic.answers + usual + topic.sideFigures + topic.charted.map(\.figure)).orderedGroups(
+            by: \.title
+        )
+        .map(\.members[0]).filter { $0.isShown(for: [row]) }.prefix(Self.mostFigures)
         let columns = shown.enumerated().map {
             Table.Column(title: $1.heading ?? $1.title, isNumber: true, priority: $0)
         }
@@ -97,36 +112,29 @@ struct SingleRun {
 
     /// The charts that a terminal doesn't show.
     var distributions: [Block] {
+        let shares = ClientShares(record)?.plot
         let plots = [LatencyCurves.plot(of: record), shares].compactMap(\.self)
         let file = "\(ResultsFolder.curves)/distributions.svg"
         let title = shares == nil ? "Distribution of latency" : "Distribution of latency, and the clients' shares"
         return plots.isEmpty ? [] : [.chart(Chart(title: title, drawing: .plots(plots), file: file, isAside: true))]
     }
 
-    /// Each client's operations over an even share, the best served first.
-    private var shares: Plot? {
-        let counts = record.completedPerClient.map { Double($0) }.sorted(by: >)
-        let mean = counts.reduce(0, +) / Double(max(1, counts.count))
-        guard counts.count > 1, mean > 0 else { return nil }
-        let places = (0..<min(counts.count, Self.mostClients)).map {
-            $0 * (counts.count - 1) / (min(counts.count, Self.mostClients) - 1)
+    /// The histogram, the percentiles and the clients' shares.
+    ///
+    /// - Parameter room: how much of them fits.
+    func latency(in room: Room) -> [Block] {
+        let latency = TrialLatency(row: row)
+        guard let histogram = latency.histogram(mostBuckets: room.buckets) else { return [] }
+        let shares = ClientShares(record).map { [Block.paragraph($0.line)] } ?? []
+        guard room.hasPercentiles else { return [.boards([histogram])] }
+        // The table of figures has explained its own marks.
+        let explained = figures.rows[0].map(\.footnote)
+        var table = latency.table
+        for row in table.rows.indices {
+            for column in table.columns.indices where explained.contains(table.rows[row][column].footnote) {
+                table.rows[row][column].footnote = nil
+            }
         }
-        let width = Double(counts.count) / Double(places.count)
-        let points = places.enumerated().flatMap { column, place in
-            let (left, right, top) = (
-                (Double(column) + 0.1) * width, (Double(column) + 0.9) * width, counts[place] / mean
-            )
-            return [
-                Plot.Point(x: left, y: 0), Plot.Point(x: left, y: top), Plot.Point(x: right, y: top),
-                Plot.Point(x: right, y: 0),
-            ]
-        }
-        let panel = Plot.Panel(
-            title: "operations of each client, over an even share",
-            axis: .fromZero(of: [max(1.2, counts[0] / mean)], text: { "\(HumanUnits.fixed($0 * 100, 0)) %" }),
-            lines: [Plot.Line(name: "", colour: 2, stroke: .area, points: points)], height: 130)
-        let label =
-            "\(HumanUnits.count(counts.count)) \(record.plan.subject.hasThreads ? "threads" : "clients"), the best served first"
-        return Plot(x: Axis(label: label, scale: .linear(0...Double(counts.count)), ticks: []), panels: [panel])
+        return [.boards([histogram]), .table(table)] + shares
     }
 }

@@ -84,7 +84,7 @@ struct TopicTests {
             for fact in facts { extras[fact] = 1 }
             return TrialRecord.made(
                 name, rate: 1e6 / lookup, family: .placement, subject: .function, mix: "lookup", extras: extras
-            ).inTurns()
+            ) { $0.clients = 1 }.inTurns()
         }
         let consistent = ["moves_least", "removes_any_node"]
         let trials = [

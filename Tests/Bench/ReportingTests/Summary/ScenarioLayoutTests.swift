@@ -62,7 +62,7 @@ struct ScenarioLayoutTests {
         }
     }
 
-    @Test("the default suite has at most 100 lines at 80 columns, and each of its trials alone at most 25")
+    @Test("the default suite has at most 100 lines at 80 columns, and each of its trials alone at most 35")
     func lengths() throws {
         func count(_ records: [TrialRecord]) -> Int {
             Report.glance(
@@ -73,6 +73,6 @@ struct ScenarioLayoutTests {
         let records = try Self.records(of: "default.yaml")
         #expect(Self.names.count > 20 && records.boards.count == 12)
         #expect(count(records) <= 100)
-        #expect(records.map { count([$0]) }.max() ?? 0 <= 25)
+        #expect(records.map { count([$0]) }.max() ?? 0 <= 35)
     }
 }
