@@ -1,23 +1,23 @@
 name: default
 description: A few systems of each of the four families, in about two minutes. The scenario 'full' has more.
 
-# Each of a ranking's eight blocks starts its nodes anew, and a synced node first fills its log with zeros. So the
+# Each of a ranking's blocks starts its nodes anew, and a synced node first fills its log with zeros. So the
 # rankings keep their logs in memory.
 defaults:
   duration: 1200ms
   warm-up: 400ms
 
 trials:
-  # Replicated logs and the unreplicated upper bound.
-  - group: 256 writes at a time
-    question: How fast are replicated writes?
-    systems: [unreplicated, raft, zab]
+  # A scaling curve. Scenarios/consensus.yaml has all protocols, and the unreplicated upper bound.
+  - group: more clients
+    question: How do replicated writes grow with clients?
+    systems: [raft, multi-paxos, paxos]
     durability: memory
     mix: put
-    clients: 16
-    in-flight: 16
+    clients: [1, 8, 64]
     key-count: 10k
-    duration: 2s
+    duration: 400ms
+    warm-up: 200ms
 
   # The latency that users see when they arrive independently (open loop).
   - group: open loop
@@ -51,9 +51,10 @@ trials:
     key-count: 1
 
   - group: locks among threads
-    question: Which lock among threads is fastest?
+    question: Which lock among threads is fairest?
+    answer: fairness
     systems: [ttas, mcs, spin-then-park, malthusian, pthread]
-    clients: [2, 8]
+    clients: 8
     duration: 800ms
     warm-up: 160ms
 

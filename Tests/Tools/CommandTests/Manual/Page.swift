@@ -12,7 +12,8 @@ struct Page: CustomStringConvertible {
 
     /// The pages to read in order.
     static let guide = [
-        "tutorial", "your-system", "your-cluster", "gating", "faults", "choosing", "trust", "distributed", "extending",
+        "tutorial", "measuring", "your-system", "your-cluster", "gating", "faults", "choosing", "trust", "distributed",
+        "extending",
     ].map { Page(path: "Documentation/\($0).md") }
 
     static let all: [Page] = {
