@@ -43,13 +43,15 @@ struct ReplicaRecoveryTests {
                 ("no-rejoin", crash + " --fault '3s kill 2'", "node 0 served reads before the faults"),
                 ("no-overwrites", crash, "node 0 served writes to an existing key before the faults"),
                 ("slow-no-rejoin", crash, "node 0 served reads before the faults, and none after them"),
-                ("deaf", crash, "lacked an acknowledged write"),
+                // The last writes show it if the load has overwritten all that were dropped.
+                ("deaf", crash, "lacked an acknowledged write|some keys took no write"),
                 ("read-only-key", slowCrash, "after "),
                 ("read-only-keys", crash, "after 'restart 0'"),
             ]))
     func flawed(flaw: String, flags: String, reason: String) async throws {
         let run = try await run(flaw: flaw, flags)
-        #expect(run.records.first?.verdict.reason?.contains(reason) == true, "\(run.result.testDescription)")
+        let pattern = try Regex(reason)
+        #expect(run.records.first?.verdict.reason?.contains(pattern) == true, "\(run.result.testDescription)")
     }
 
     @Test(
