@@ -116,7 +116,7 @@ private func parsed(_ text: String) -> [[String]] {
         #expect(rows[0]["overtakes"] == "0")
         #expect(rows[0]["longest_wait_ns"] == "7250")
         #expect(rows[0]["fairness_jain"] == "1")
-        #expect(rows[2]["in_flight"] == "")
+        #expect(rows[2]["clients"] == "")
         #expect(rows[2]["lookup_ns"] == "48.25")
         #expect(rows[2]["keys_moved_fraction"] == "0.0909375")
         #expect(rows[2]["verdict"] == "unknown")

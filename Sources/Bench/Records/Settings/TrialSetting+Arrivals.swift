@@ -26,7 +26,7 @@ extension TrialSetting {
             return trial.subject.hasUsers ? [trial.loadText] : []
         },
         column: .number("clients", .number, .neither, .setting, "Client connections, or threads.") {
-            Double($0.plan.clients)
+            $0.plan.subject.hasUsers || $0.plan.runsThreads ? Double($0.plan.clients) : nil
         })
 
     package static let inFlight = TrialSetting(

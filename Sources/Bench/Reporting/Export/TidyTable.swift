@@ -43,7 +43,9 @@ struct TidyTable {
         ) { record in
             let row = MetricRow.whole(record)
             let chosen = options.map { record.plan.system?.options[$0].map(Metric.Value.text) }
-            return [settings.map { $0.value(in: row) } + chosen + figures.map { $0.value(in: row) }]
+            // `results.csv` has no clients for a ring on one thread, but a curve needs that point.
+            let given = settings.map { $0.name == "clients" ? number(record.plan.clients) : $0.value(in: row) }
+            return [given + chosen + figures.map { $0.value(in: row) }]
         }
     }
 
