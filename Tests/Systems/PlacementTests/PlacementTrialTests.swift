@@ -104,7 +104,7 @@ struct PlacementTrialTests {
         "errors name the invalid part of a variant",
         arguments: [
             ("ring[vnodes]", .options(.malformed("ring[vnodes]"))),
-            ("jump[vnodes=1]", .options(.unknownOption("vnodes", system: "jump", valid: ["zones"]))),
+            ("jump[vnodes=1]", .options(.unknownOption("vnodes", system: "jump", valid: ["zones", "churn-ms"]))),
             ("ring[vnodes=x]", .options(.invalidValue(option: "vnodes", value: "x", valid: "1...65536"))),
         ] as [(String, PlacementError)])
     func errors(text: String, expected: PlacementError) {
