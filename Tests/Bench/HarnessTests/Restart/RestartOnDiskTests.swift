@@ -40,7 +40,11 @@ private struct DiskRun: SystemRegistry {
             options.values.append(("election-ms", "1500"))
         }
         // A sloppy quorum asks stand-ins when replicas are slow. They answer null for a key that is safe on disk.
-        if System.descriptor.options.contains(where: { $0.name == "hints" }) { options.values.append(("hints", "off")) }
+        if System.descriptor.options.contains(where: { $0.name == "hints" }) {
+            options.values.append(("hints", "off"))
+            // Each attempt that times out leaves another copy of the largest value to be written and compared.
+            options.values.append(("timeout-ms", "30000"))
+        }
         do {
             findings = try run(try System(options: options, mutation: nil))
         } catch {
