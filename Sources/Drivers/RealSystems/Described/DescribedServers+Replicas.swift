@@ -8,7 +8,10 @@ extension DescribedServers {
 
     /// Waits before the load until the replicas follow. A replica that has no data yet can't take over.
     func surveyReplicas(_ control: Control) {
-        guard let replicated else { return }
+        guard let replicated, let layout else { return }
+        // A node may run only a Sentinel, so the search is short.
+        let search = Patience(nanoseconds: .seconds(5), isCancelled: control.isCancelled)
+        while !replicated.findServers(in: layout, control), !search.isOver { Pause.milliseconds(100) }
         let patience = Patience(nanoseconds: system.file.startNanoseconds, isCancelled: control.isCancelled)
         guard let (mark, found) = try? replicateMark(on: replicated, patience, control) else { return }
         rejoining.update {
@@ -21,9 +24,10 @@ extension DescribedServers {
     func awaitReplicas(_ patience: Patience, _ control: Control) -> String? {
         guard let replicated, endpoints.count - rejoining.value.killed.count > 1 else { return nil }
         guard let mark = rejoining.value.mark else { return "the replicas couldn't be checked before the load" }
+        if let layout { _ = replicated.findServers(in: layout, control) }
         do {
             let found = try replicateMark(on: replicated, patience, control).found
-            if let server = firstRunningServer(lackingMarkIn: found) {
+            if let server = firstRunningServer(lackingMarkIn: found, control) {
                 return "after the faults, a write to the primary couldn't be read at \(server) within the start-timeout"
             }
         } catch {
@@ -31,7 +35,9 @@ extension DescribedServers {
         }
         let found = replicated.read(mark: mark, control)
         // If the primary has lost its data, the history decides.
-        guard found.values.contains(true), let server = firstRunningServer(lackingMarkIn: found) else { return nil }
+        guard found.values.contains(true), let server = firstRunningServer(lackingMarkIn: found, control) else {
+            return nil
+        }
         return "after the faults, \(server) lacked an older write that others still had"
     }
 
@@ -53,17 +59,27 @@ extension DescribedServers {
             repeat {
                 Pause.milliseconds(50)
                 let found = servers.read(mark: mark, control)
-                if firstRunningServer(lackingMarkIn: found) == nil || patience.isOver { return (mark, found) }
+                if firstRunningServer(lackingMarkIn: found, control) == nil || patience.isOver { return (mark, found) }
             } while !round.isOver
             lag *= 2
         }
     }
 
-    private func firstRunningServer(lackingMarkIn found: [UInt16: Bool]) -> String? {
-        for port in found.keys.sorted() where found[port] == false && !rejoining.value.unreadablePorts.contains(port) {
-            guard let node = layout?.ports.firstIndex(where: { $0.contains(port) }) else { return "port \(port)" }
-            if !rejoining.value.killed.contains(node) { return "node \(node)" }
+    private func firstRunningServer(lackingMarkIn found: [UInt16: Bool], _ control: Control) -> String? {
+        let known = rejoining.value
+        let lacking = found.keys.sorted().filter {
+            found[$0] == false && node(withPort: $0).map(known.killed.contains) != true
         }
-        return nil
+        guard let first = lacking.first else { return nil }
+        if let readable = lacking.first(where: { !known.unreadablePorts.contains($0) }) {
+            return name(ofPort: readable)
+        }
+        // A replica that never served a read has only its link to show.
+        let followers = replicated?.countFollowers(beyond: found.keys.filter { found[$0] == true }, control) ?? 0
+        return followers >= lacking.count ? nil : name(ofPort: first)
     }
+
+    private func node(withPort port: UInt16) -> Int? { layout?.ports.firstIndex { $0.contains(port) } }
+
+    private func name(ofPort port: UInt16) -> String { node(withPort: port).map { "node \($0)" } ?? "port \(port)" }
 }

@@ -20,7 +20,7 @@ extension RedisNodes: ReplicatedServers {
             }
             throw DeploymentError("\(primary.endpoint.address): \(ServerLogin.shown(line.text, login: login))")
         }
-        for node in holders + replicas(control) { dataNodes.update { $0[node.endpoint.address.port] = node } }
+        for node in try holders + replicas(control) { dataNodes.update { $0[node.endpoint.address.port] = node } }
     }
 
     func read(mark: Int, _ control: Control) -> [UInt16: Bool] {
@@ -31,19 +31,43 @@ extension RedisNodes: ReplicatedServers {
         }
     }
 
-    private func replicas(_ control: Control) -> [RedisNode] {
+    func countFollowers(beyond ports: [UInt16], _ control: Control) -> Int {
+        var count = 0
+        for node in ports.compactMap({ dataNodes.value[$0] }) {
+            let facts = (try? facts(["INFO", "replication"], of: node, control)) ?? [:]
+            count += facts.values.count { $0.contains("state=online") }
+            if facts["role"] != "master" { count -= 1 }
+        }
+        return count
+    }
+
+    func findServers(in layout: Layout, _ control: Control) -> Bool {
+        guard topology.value.mode == .sentinel else { return true }
+        for (endpoint, ports) in zip(endpoints, layout.ports) {
+            for port in ports.dropFirst() where dataNodes.value[port] == nil {
+                guard let node = node(host: "", port: Int64(port), namedBy: endpoint),
+                    let facts = try? facts(["INFO", "server"], of: node, control), !facts.values.contains("sentinel")
+                else { continue }
+                dataNodes.update { $0[port] = node }
+            }
+        }
+        return layout.ports.allSatisfy { $0.contains(where: dataNodes.value.keys.contains) }
+    }
+
+    private func replicas(_ control: Control) throws -> [RedisNode] {
         let given = endpoints.indices.map(node)
         switch topology.value.mode {
         // A primary without slots has no keys.
         case .cluster: return given.filter { (try? facts(of: $0, control))?["role"] != "master" }
         // The given addresses are those of Sentinels, which may learn of a replica only after ten seconds.
-        case .sentinel: return holders.flatMap { replicas(of: $0, control) }
+        case .sentinel: return try holders.flatMap { try replicas(of: $0, control) }
         default: return given
         }
     }
 
-    private func replicas(of primary: RedisNode, _ control: Control) -> [RedisNode] {
-        let facts = (try? facts(["INFO", "replication"], of: primary, control)) ?? [:]
+    private func replicas(of primary: RedisNode, _ control: Control) throws -> [RedisNode] {
+        let facts = try facts(["INFO", "replication"], of: primary, control)
+        guard !facts.isEmpty else { throw DeploymentError("\(primary.endpoint.address) doesn't list its replicas") }
         return facts.values.compactMap { $0.prefixMatch(of: /ip=([^,]*),port=(\d+)/) }.compactMap {
             node(host: String($0.1), port: Int64($0.2) ?? -1, namedBy: primary.endpoint)
         }

@@ -10,6 +10,7 @@ struct ReplicaRecoveryTests {
 
     private static let crash = "--think 50ms --fault '1s kill 0' --fault '2s restart 0'"
     private static let cut = "--think 50ms --fault '1s partition 2|rest' --fault '3s heal'"
+    private static let replicaCrash = "--rate 200 --duration 2s --fault '500ms kill 1' --fault '1s restart 1'"
     private static let slowCrash = "--rate 10 --fault '1s kill 0' --fault '2s restart 0'"
 
     private func run(flaw: String, _ flags: String) async throws -> RealRun {
@@ -87,12 +88,52 @@ struct ReplicaRecoveryTests {
               exec redis-server --bind $HOST --port $PORT --dir "$DATA" --repl-diskless-sync-delay 0 $follow
             """
         let run = try await OwnSystem.run(
-            text, "--rate 200 --duration 2s --fault '500ms kill 1' --fault '1s restart 1'")
+            text, Self.replicaCrash)
         let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
         if flagsAfterRestart == "$follow" {
             #expect(verdict.isCorrect, "\(verdict)")
         } else {
             #expect(verdict.reason?.contains("couldn't be read at node 1") == true, "\(verdict)")
         }
+    }
+
+    @Test(
+        "a replica that serves no reads must show its link to the primary", .needs("redis-server"),
+        arguments: Tier.sample(1, of: [true, false]))
+    func unreadableReplica(followsAgain: Bool) async throws {
+        let text = """
+            service: key-value
+            nodes: 2
+            start-timeout: 10s
+            client: redis
+            start: |
+              first=${ADDRESSES%%,*}
+              [ $ID = 0 ] || follow="--replicaof ${first%:*} ${first#*:} --rename-command GET OTHER"
+              [ ! -e "$DATA/started" ] || \(followsAgain) || follow=
+              touch "$DATA/started"
+              exec redis-server --bind $HOST --port $PORT --dir "$DATA" --repl-diskless-sync-delay 0 $follow
+            """
+        let run = try await OwnSystem.run(text, Self.replicaCrash)
+        let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
+        #expect(followsAgain ? verdict.isCorrect : verdict.reason?.contains("at node 1") == true, "\(verdict)")
+    }
+
+    @Test("behind Sentinels, a replica that never connects is missed", .needs("redis-server"))
+    func unlistedReplica() async throws {
+        let text = """
+            service: key-value
+            nodes: 2
+            start-timeout: 10s
+            client: redis
+            start: |
+              first=${PEERS%%,*}
+              echo "sentinel monitor main ${first%:*} ${first#*:} 2" > "$DATA/sentinel.conf"
+              redis-server --bind $HOST --port $PEER_PORT --dir "$DATA" &
+              until redis-cli -h ${first%:*} -p ${first#*:} ping; do sleep 0.1; done
+              exec redis-server "$DATA/sentinel.conf" --sentinel --bind $HOST --port $PORT
+            """
+        let run = try await OwnSystem.run(text, Self.replicaCrash)
+        let reason = run.records.first?.verdict.reason
+        #expect(reason?.contains("couldn't be read at node 1") == true, "\(run.result.testDescription)")
     }
 }
