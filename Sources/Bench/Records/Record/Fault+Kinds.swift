@@ -36,7 +36,11 @@ extension TimedFault {
     package var threatensState: Bool {
         switch form {
         case .kill, .killAt, .wipe, .pause, .partition, .oneWay, .syncError, .diskFull: true
-        default: command != nil
+        case .restart, .resume, .heal, .diskFree, .order: false
+        case .delay, .clog, .loss, .duplicate, .reorder, .slowDisk, .clockSkew, .clockJump, .disconnect, .client: false
+        // Damage to a disk shows only after a kill.
+        case .lostSuffix, .tornWrite, .bitFlip, .misdirectedWrite: false
+        case nil: command != nil
         }
     }
 }
