@@ -11,6 +11,8 @@ struct SortedCell {
     /// The control's values; empty in an unpaired comparison.
     let control: [[Double?]]
     let soundness: TrialSoundness
+    /// The longest wait for a lock on each side, in nanoseconds.
+    var longestWaits: [Double] = []
 }
 
 extension SortedCell {
@@ -33,6 +35,7 @@ extension SortedCell {
         self.init(
             title: title, metrics: metrics, a: values(rows.a), b: values(rows.b), control: values(rows.control),
             soundness: soundness)
+        longestWaits = [a, b].compactMap { $0.compactMap { $0.extra("longest_wait_ns") }.max() }
     }
 
     /// The number of trials on the smaller side.
@@ -105,6 +108,7 @@ struct FamilyJudgement {
             shift.reason = ShiftWords.sentence(shift, margin: options.margin, b: "the control")
             return shift
         }
+        if cell.longestWaits.count == 2 { comparison.longestWaitsNanoseconds = cell.longestWaits }
         comparison.sentence = CellWords.sentence(comparison, isPaired: isPaired)
         return comparison
     }

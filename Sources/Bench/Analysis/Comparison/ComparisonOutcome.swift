@@ -38,6 +38,8 @@ public struct CellComparison: Sendable, Codable, Hashable {
     public var problems: [String] = []
     /// Reasons that prevent a pass but leave the estimates usable, such as unchecked correctness.
     public var doubts: [String] = []
+    /// For locks, the longest wait with A and with B. A maximum varies too much to be judged.
+    package var longestWaitsNanoseconds: [Double]?
     /// The finding in a sentence or two.
     public var sentence: String
 

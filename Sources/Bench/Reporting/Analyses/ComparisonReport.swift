@@ -48,6 +48,9 @@ public enum ComparisonReport {
             blocks.append(.chart(chart))
         }
         if !cell.shifts.isEmpty { blocks.append(.table(ShiftPieces.table(cell.shifts))) }
+        if let waits = cell.longestWaitsNanoseconds?.map(HumanUnits.duration), waits.count == 2 {
+            blocks.append(.paragraph("The longest wait was \(waits[0]) with A, and \(waits[1]) with B."))
+        }
         guard !cell.control.isEmpty else { return .section(cell.title, blocks) }
         return .section(
             cell.title,
@@ -92,7 +95,7 @@ public enum ComparisonReport {
                     Sentence(
                         text:
                             "Regressed and improved: even the bound nearer to A lies beyond the margin. No change shown isn't"
-                            + " \"no change\": the column \"seen\" says which change would have been detected in "
+                            + " \"no change\": the column \"detectable\" says which change would have been detected in "
                             + "four runs out of five."
                     ),
                     Sentence(

@@ -92,6 +92,7 @@ enum ShiftPieces {
 
     private static func value(_ number: Double?, _ shift: MetricShift) -> String {
         guard let number else { return "n/a" }
+        if let figure = Figure.usual.first(where: { $0.metric == shift.metric }) { return figure.format(number) }
         return Metric.named(shift.metric).map { HumanUnits.text(number, of: $0) } ?? HumanUnits.number(number)
     }
 

@@ -156,6 +156,18 @@ struct ComparisonTests {
         #expect(result.cells[0].shifts[0].verdict == .inconclusive)
     }
 
+    @Test("a comparison of locks has the longest wait of each side")
+    func longestWaits() throws {
+        var records = try InventedTrials.blocks(12)
+        let options = try looking(at: "throughput")
+        #expect(Comparison.paired(records, options: options).cells[0].longestWaitsNanoseconds == nil)
+        for place in records.indices {
+            let wait: Double = records[place].plan.pairing?.arm == .b ? 7 : 2
+            records[place].setExtra("longest_wait_ns", records[place].plan.pairing?.block == 5 ? wait : 1)
+        }
+        #expect(Comparison.paired(records, options: options).cells[0].longestWaitsNanoseconds == [2, 7])
+    }
+
     @Test("a paired comparison tolerates a few disturbed trials, but no other invalid trial")
     func validity() throws {
         func verdict(_ marked: Int, _ reason: Validity.Reason, allowing isDebug: Bool = false) throws
