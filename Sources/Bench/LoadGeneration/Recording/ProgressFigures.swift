@@ -63,7 +63,7 @@ extension LoadRecorder {
         for kind in kinds {
             progress.completed += kind.completedInWindow
             progress.errors += kind.errorCount
-            completed += kind.timeline.add(since: Int(first), to: &progress.latency)
+            if !kind.isFollowUp { completed += kind.timeline.add(since: Int(first), to: &progress.latency) }
         }
         // The timeline has nothing of earlier blocks.
         let recent =
