@@ -1,5 +1,5 @@
 name: tour
-description: One question for each of the four families, in about a minute.
+description: One question for each of the four families, in under two minutes.
 
 defaults:
   duration: 1s

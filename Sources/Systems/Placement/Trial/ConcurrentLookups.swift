@@ -92,7 +92,7 @@ package final class ConcurrentLookups: Sendable {
         }
     }
 
-    /// The loop of one thread. One clock reading ends a batch and begins the next, so no wait is left out.
+    /// The loop of one thread. One clock reading ends a batch and begins the next.
     private func lookUp(as thread: Int, from firstKey: Int) {
         var own = Outcome(lookupsByThread: [])
         while windowStart.load(ordering: .relaxed) == 0, !isOver.load(ordering: .relaxed) { usleep(500) }
