@@ -41,9 +41,9 @@ public struct MemberUsage: Sendable, Codable {
     /// Reads the answer to `INFO`, of Redis or of coordbench's nodes.
     package init(facts: [String: String]) {
         self.init(start: facts["run_id"] ?? facts["process_id"], counts: [:])
-        for (name, text) in facts {
-            if let counter = Counter(rawValue: name) { counts[counter] = UInt64(text) }
-            if name.hasPrefix("event_"), facts["coordbench_wire_version"] != nil {
+        for counter in Counter.allCases { counts[counter] = facts[counter.rawValue].flatMap { UInt64($0) } }
+        if facts["coordbench_wire_version"] != nil {
+            for (name, text) in facts where name.hasPrefix("event_") {
                 events[String(name.dropFirst(6))] = UInt64(text)
             }
         }

@@ -21,7 +21,9 @@ enum ProcFile {
 
     /// The value of a `name: value` or `name=value` line, trimmed and unquoted.
     static func field(_ name: String, separator: Character, in text: String) -> String? {
-        for line in text.split(separator: "\n") {
+        // Splitting by characters takes longer than reading the file.
+        for bytes in text.utf8.split(separator: 0x0A) where bytes.drop(while: { $0 <= 0x20 }).starts(with: name.utf8) {
+            let line = Substring(bytes)
             guard let mark = line.firstIndex(of: separator) else { continue }
             guard trimmed(line[..<mark]) == name else { continue }
             return trimmed(line[line.index(after: mark)...].drop { $0 == "\"" })

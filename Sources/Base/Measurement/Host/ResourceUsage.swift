@@ -67,7 +67,7 @@ public struct HostActivity: Sendable, Codable, Equatable {
 
     /// Reads the texts of /proc/stat and /proc/pressure/cpu.
     init(stat: String, pressure: String?) throws(MeasurementError) {
-        let fields = stat.split(separator: "\n").first.map { $0.split(separator: " ") } ?? []
+        let fields = Substring(stat.utf8.prefix { $0 != 0x0A }).split(separator: " ")
         let ticks = fields.dropFirst().compactMap { UInt64($0) }
         // user nice system idle iowait irq softirq steal guest guest_nice; guest time is in user time already.
         guard fields.first == "cpu", ticks.count >= 8 else {

@@ -18,6 +18,8 @@ package final class ProcessGroup {
     /// How the keeper has ended; nil while it has a process to keep.
     private var keeperStatus: Int32?
     private var isOver = false
+    /// The latest list of processes, its time, and the newest process ID on the machine before it was made.
+    private var listed: (processes: [pid_t], time: UInt64, newest: [UInt8])?
 
     private static let mostProcesses = 1 << 15
     /// How long processes may take to die. Those of another user never do.
@@ -71,6 +73,18 @@ package final class ProcessGroup {
     package var processes: [pid_t] {
         guard report(0, waiting: true) != nil, !isEmpty else { return [] }
         return Self.descendants(of: keeper)
+    }
+
+    /// The same for a reading of their usage, which may list some that have ended. It searches `/proc` only if a process
+    /// has started anywhere, or after a second.
+    package var recentProcesses: [pid_t] {
+        let now = MonotonicClock.now()
+        let load = (try? AtomicFile.read("/proc/loadavg")) ?? []
+        let newest = Array(load[(load.lastIndex(of: 0x20) ?? 0)...])
+        if let listed, listed.newest == newest, now < listed.time + 1_000_000_000 { return listed.processes }
+        let found = processes
+        listed = (found, now, newest)
+        return found
     }
 
     /// The command's own process; nil once it has ended.

@@ -45,6 +45,6 @@ final class Adapters: @unchecked Sendable {  // only the trial's thread uses the
 
     /// The processor time of each adapter so far.
     var processorNanoseconds: [UInt64] {
-        groups.map { ProcessUsage.counts(of: $0.processes)[.processorNanoseconds] ?? 0 }
+        groups.map { ProcessUsage.counts(of: $0.recentProcesses)[.processorNanoseconds] ?? 0 }
     }
 }

@@ -270,7 +270,8 @@ final class ManagedCluster: MemberProcesses {
 
     func usage() -> [MemberUsage?] {
         let (leaders, sent) = (members.with { $0.map { $0.groups.first?.leader } }, network?.sent)
-        return members.processes().enumerated().map { member, processes in
+        let all = members.with { $0.map { $0.groups.flatMap(\.recentProcesses) } }
+        return all.enumerated().map { member, processes in
             var counts = ProcessUsage.counts(of: processes)
             counts[.messages] = sent?[member]
             return leaders[member].map { MemberUsage(start: "\($0)", counts: counts) }

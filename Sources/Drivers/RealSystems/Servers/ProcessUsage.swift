@@ -38,7 +38,8 @@ enum ProcessUsage {
     }
 
     private static func number(_ name: String, in path: String) -> UInt64? {
-        text(path).utf8.split(separator: 0x0A).first { $0.starts(with: name.utf8) }
-            .flatMap { UInt64(String(decoding: $0.filter { (0x30...0x39).contains($0) }, as: UTF8.self)) }
+        text(path).withCString { text in
+            strstr(text, "\n" + name).map { strtoull($0 + 1 + name.utf8.count, nil, 10) }
+        }
     }
 }

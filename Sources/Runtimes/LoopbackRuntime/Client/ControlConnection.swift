@@ -144,9 +144,11 @@ public final class ControlConnection {
             throw .socket(call: "INFO", reason: "not understood by the server")
         }
         var facts: [String: String] = [:]
-        for line in text.text.split(whereSeparator: \.isNewline) {
-            let pair = line.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
-            if pair.count == 2, !line.hasPrefix("#") { facts[String(pair[0])] = String(pair[1]) }
+        let bytes = text.withUnsafeBytes { [UInt8]($0) }
+        for line in bytes.split(whereSeparator: { $0 == 0x0A || $0 == 0x0D }) where line.first != UInt8(ascii: "#") {
+            guard let colon = line.firstIndex(of: UInt8(ascii: ":")) else { continue }
+            facts[String(decoding: line[..<colon], as: UTF8.self)] = String(
+                decoding: line[(colon + 1)...], as: UTF8.self)
         }
         return facts
     }
