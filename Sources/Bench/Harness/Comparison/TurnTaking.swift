@@ -123,7 +123,9 @@ package struct TurnTaking: Sendable {
     private func hold(_ member: Member, turns: Int?) throws -> ClusterTrial {
         var plan = member.plan
         plan.pairing?.turns = turns
-        return try ClusterTrial(member.system, plan, member.environment, after: member.figures)
+        let trial = try ClusterTrial(member.system, plan, member.environment, after: member.figures)
+        trial.readsAtRest = true
+        return trial
     }
 
     private static func at<Result>(_ place: Int, _ work: () throws -> Result) throws(Failure) -> Result {

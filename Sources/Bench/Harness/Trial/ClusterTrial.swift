@@ -16,6 +16,9 @@ final class ClusterTrial {
     let environment: TrialEnvironment
     /// Whether the servers aren't nodes that the trial starts of one of our algorithms.
     let isForeign: Bool
+    /// Whether the servers' usage is read between turns. A reading delays all operations in flight, which are over 1 % of
+    /// those of a short turn.
+    var readsAtRest = false
     private var seen: Observations
     private let folder: String
     private let deployment: any Deployment
@@ -168,18 +171,21 @@ extension ClusterTrial {
             load.sendHistory()
             surround(true)
         }
+        let before = readsAtRest && turn.windowNanoseconds > 0 && turn.longHoldsNanoseconds == 0 ? status : nil
+        if before != nil { watch.begin() }
         let windowStart = load.begin(turn)
         if turn.windowNanoseconds > 0 {
             load.tell(.mark(isStart: true))
-            watch.begin()
+            if before == nil { watch.begin() }
         }
         if !plan.faults.isEmpty { injectFaults(from: windowStart()) }
         _ = load.waitForWindowEnd()
         windowEnd = MonotonicClock.now()
         load.tell(.mark(isStart: false))
-        watch.end()
+        if before == nil { watch.end() }
         load.endTurn()
         status = load.status()
+        if let before { watch.end(from: before, to: status) }
         noteLeaders()
         try check(after: status)
         return status.windowNanoseconds > 0
@@ -279,6 +285,7 @@ extension ClusterTrial {
     private func observeServers(_ reports: [LoadReport?]) {
         seen.observe(deployment)
         guard var servers = seen.servers else { return }
+        servers.adapterNanoseconds = watch.inWindows(servers.adapterNanoseconds)
         servers.lacksHeartbeat = data.watch?.lacksHeartbeat == true
         if plan.ranks != nil { servers.addRanks(reports, of: plan, in: environment.job) }
         if isForeign, let note = TrialAssumptions.shortTimeouts(in: seen.draft) { servers.notes.insert(note, at: 0) }

@@ -1,7 +1,8 @@
+import LoadGeneration
 import LoopbackRuntime
 import Records
 
-/// Samples the resource usage of servers at the start and end of each window.
+/// Samples the resource usage of servers around each window.
 final class TrialWatch {
     private struct Reading {
         /// The time for which each node was stopped other than by injected faults, in nanoseconds.
@@ -14,6 +15,9 @@ final class TrialWatch {
     private var begun: Reading?
     private var turns: [(first: Reading, last: Reading)] = []
 
+    /// The operations between readings that were taken at rest, and those among them that belong to windows.
+    private var operations = (all: UInt64(0), inWindows: UInt64(0))
+
     init(_ deployment: any Deployment) { self.deployment = deployment }
 
     // At the start, stops are read before the servers are queried, which takes long if one is stopped.
@@ -24,6 +28,19 @@ final class TrialWatch {
         guard let first = begun.take() else { return }
         let nodes = deployment.usage()
         turns.append((first, Reading(stops: stops(), nodes: nodes)))
+    }
+
+    /// Ends a reading that began at rest, before the turn's ramp-up.
+    func end(from before: LoadStatus, to after: LoadStatus) {
+        end()
+        operations.all += after.begun - min(before.begun, after.begun)
+        operations.inWindows += after.offered - min(before.offered, after.offered)
+    }
+
+    /// The part of an amount between the readings that the operations of the windows have used.
+    func inWindows(_ amount: UInt64) -> UInt64 {
+        guard operations.inWindows < operations.all else { return amount }
+        return UInt64((Double(amount) * Double(operations.inWindows) / Double(operations.all)).rounded(.up))
     }
 
     private func stops() -> [Int: UInt64] {
@@ -44,7 +61,7 @@ final class TrialWatch {
         return incidents
     }
 
-    /// Stores the differences between the readings, without scaling them to the window.
+    /// Stores the differences between the readings.
     ///
     /// - Parameter generators: what the processes that made the load have used.
     func fill(_ measured: inout Measurements, generators: [ProcessUse]) {
@@ -87,7 +104,7 @@ final class TrialWatch {
             else { return nil }
             sum &+= end - min(start, end)
         }
-        return sum
+        return inWindows(sum)
     }
 
     private func counters() -> TrafficCounters {
@@ -125,6 +142,6 @@ final class TrialWatch {
             let earlier = before?.start == after?.start ? before?.events : nil
             for (name, count) in after?.events ?? [:] { sums[name, default: 0] &+= count &- (earlier?[name] ?? 0) }
         }
-        return NamedCount.sorted(sums.filter { $0.value > 0 })
+        return NamedCount.sorted(sums.filter { $0.value > 0 }.mapValues(inWindows))
     }
 }

@@ -26,6 +26,10 @@ package struct LoadStatus: Sendable, Codable {
     /// The operations that have ended in windows, without their follow-ups.
     package var ended: UInt64 = 0
     var issued = 0
+    /// The operations that have begun, in windows and outside them.
+    package var begun: UInt64 = 0
+    /// Those that have begun in windows.
+    package var offered: UInt64 = 0
     package var mayHaveWritten = false
     package var serverErrors: [ServerErrorRecord] = []
     /// The servers that no client has turned to; nil without generators.
@@ -66,6 +70,8 @@ package struct LoadStatus: Sendable, Codable {
         overtime.merge(other.overtime) { $0.adding($1) }
         ended += other.ended
         issued += other.issued
+        begun += other.begun
+        offered += other.offered
         mayHaveWritten = mayHaveWritten || other.mayHaveWritten
         serverErrors =
             serverErrors.isEmpty ? other.serverErrors : ServerErrorRecord.joined(serverErrors + other.serverErrors)
@@ -113,7 +119,8 @@ extension LoadSession {
             nanosecondsLeft: nanosecondsLeft, isIdle: load.isIdle, isBacklogged: load.open.isBacklogged,
             heldRecords: recording == .own ? history.heldRecords : recording == .packed ? journal.count : nil,
             ended: recorder.kinds.reduce(0) { $0 + ($1.isFollowUp ? 0 : $1.completedInWindow) },
-            issued: load.issued, mayHaveWritten: load.mayHaveWritten, serverErrors: serverErrors,
+            issued: load.issued, begun: load.users.reduce(0) { $0 + UInt64($1.operations) },
+            offered: recorder.account.offered, mayHaveWritten: load.mayHaveWritten, serverErrors: serverErrors,
             unusedServers: driver.unusedServers, pausedHolder: pausedHolder,
             lacksFinalState: phase == .ended && (lacksFinalReads || (scripts.lacksAnswers && !lacksRewrites)),
             hasFinalReads: hasFinalReads, lacksRewrites: lacksRewrites,
