@@ -59,10 +59,12 @@ package final class BlockScheduler {
         let data = try DataFolder(in: folder)
         let environment: TrialEnvironment
         do {
+            let length = trials.reduce(0) { $0 + $1.windowNanoseconds }
             let isTimed = !trials.allSatisfy(\.runsInSimulator)
             environment = TrialEnvironment(
                 host: try HostFacts.current(folder: data.path),
-                floor: try MachineFloor.measure(folder: data.path, isUsed: isTimed, interruption),
+                floor: try MachineFloor.measure(
+                    folder: data.path, isUsed: isTimed, runNanoseconds: length, interruption),
                 allocations: allocations, dataFolder: data.path, executable: executable, interruption: interruption)
             try catalogue.job?.measureFloors(for: trials, interruption)
         } catch {
