@@ -71,7 +71,7 @@ struct ValidityTests {
     @Test("steal time or contention from other programs marks a noisy host")
     func noisyHost() throws {
         let stolen = try judged {
-            $0.hostActivity = try activity(total: 4_000, idle: 1_000, steal: 400, pressure: nil)
+            $0.hostActivity = try activity(total: 4_000_000_000, idle: 1_000_000_000, steal: 400_000_000, pressure: nil)
         }
         #expect(!stolen.isValid && stolen.notes == ["noisy host: the hypervisor took 10 % of the processors' time"])
         // Two processors for two seconds: own programs use one second, others one and a half.
@@ -87,6 +87,33 @@ struct ValidityTests {
         #expect(!noisy.isValid && noisy.notes.contains { $0.hasPrefix("noisy host: other programs used 38 %") })
         #expect(try others(used: 1_500_000_000, waiting: 100_000_000).isValid, "nobody had to wait")
         #expect(try others(used: 400_000_000, waiting: 1_000_000_000).isValid, "the load itself fills the machine")
+    }
+
+    @Test(
+        "the kernel's work for the servers' syncs is no noise, but a busy loop beside them is",
+        arguments: [(900, 1_000, false), (900, 2_000, true), (0, 1_000, true)] as [(UInt64, UInt64, Bool)])
+    func ownSyncs(syncs: UInt64, userMilliseconds: UInt64, isNoisy: Bool) throws {
+        let validity = try judged {
+            $0.hostActivity = try activity(total: 4_000_000_000, idle: 1_000_000_000, steal: 0, pressure: 1_000_000_000)
+            $0.hostActivity?.userNanoseconds = userMilliseconds * 1_000_000
+            $0.server.processorNanoseconds = 1_000_000_000
+            $0.server.userNanoseconds = 500_000_000
+            $0.generatorCost = $0.server
+            $0.counters.syncs = syncs
+        }
+        #expect(validity.has(.noisyHost) == isNoisy)
+    }
+
+    @Test(
+        "a trial without servers is marked beside other programs, and under a quota",
+        arguments: [(3_900, 0, false), (2_000, 0, true), (3_900, 500, true)] as [(UInt64, UInt64, Bool)])
+    func inProcess(ownMilliseconds: UInt64, throttledMilliseconds: UInt64, isNoisy: Bool) throws {
+        let validity = try judged {
+            $0.hostActivity = try activity(total: 4_000_000_000, idle: 0, steal: 0, pressure: 1_000_000_000)
+            $0.hostActivity?.ownNanoseconds = ownMilliseconds * 1_000_000
+            $0.hostActivity?.throttledNanoseconds = throttledMilliseconds * 1_000_000
+        }
+        #expect(validity.has(.noisyHost) == isNoisy)
     }
 
     @Test("unplanned drift in throughput marks a trial as not steady")

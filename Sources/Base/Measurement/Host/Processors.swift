@@ -22,10 +22,27 @@ package enum Processors {
     ///
     /// Version 2 of control groups has quota and period in `cpu.max`, version 1 has a file for each.
     static func quota(read: (String) -> String? = { try? ProcFile.text($0) }) -> Double? {
+        quotas(read).map(\.processors).min()
+    }
+
+    private static let limitedGroups = quotas { try? ProcFile.text($0) }.map(\.folder)
+
+    /// The time for which quotas have held it back, over all processors; nil without any quota.
+    static func throttledNanoseconds(
+        in groups: [String] = limitedGroups, read: (String) -> String? = { try? ProcFile.text($0) }
+    ) -> UInt64? {
+        let times = groups.compactMap { read("\($0)/cpu.stat") }.compactMap { text in
+            let number = { (name: String) in ProcFile.field(name, separator: " ", in: text).flatMap { UInt64($0) } }
+            return number("throttled_usec").map { $0 &* 1_000 } ?? number("throttled_time")
+        }
+        return times.isEmpty ? nil : times.reduce(0, &+)
+    }
+
+    private static func quotas(_ read: (String) -> String?) -> [(folder: String, processors: Double)] {
         func numbers(_ path: String) -> [Double?] {
             (read(path) ?? "").split(whereSeparator: \.isWhitespace).map { Double($0) }
         }
-        var quotas: [Double] = []
+        var quotas: [(folder: String, processors: Double)] = []
         for line in (read("/proc/self/cgroup") ?? "").split(separator: "\n") {
             let fields = line.split(separator: ":", maxSplits: 2, omittingEmptySubsequences: false)
             guard fields.count == 3, fields[1].isEmpty || fields[1].split(separator: ",").contains("cpu") else {
@@ -35,16 +52,15 @@ package enum Processors {
             let groups = fields[2].split(separator: "/")
             for depth in 0...groups.count {
                 let path = groups[..<depth].map { "/\($0)" }.joined()
-                let found =
-                    fields[1].isEmpty
-                    ? numbers("/sys/fs/cgroup\(path)/cpu.max")
-                    : ["quota", "period"].flatMap { numbers("/sys/fs/cgroup/cpu\(path)/cpu.cfs_\($0)_us") }
+                let folder = (fields[1].isEmpty ? "/sys/fs/cgroup" : "/sys/fs/cgroup/cpu") + path
+                let files = fields[1].isEmpty ? ["cpu.max"] : ["cpu.cfs_quota_us", "cpu.cfs_period_us"]
+                let found = files.flatMap { numbers("\(folder)/\($0)") }
                 guard found.count == 2, let time = found[0], let period = found[1], time > 0, period > 0 else {
                     continue
                 }
-                quotas.append(time / period)
+                quotas.append((folder, time / period))
             }
         }
-        return quotas.min()
+        return quotas
     }
 }

@@ -96,7 +96,10 @@ package final class BlockScheduler {
     }
 
     func observe(_ member: Member) throws -> Observations? {
-        try member.system.run(member.plan, in: member.environment)
+        let before = member.plan.subject.hasConnections ? nil : HostActivity.withThisProcess
+        var seen = try member.system.run(member.plan, in: member.environment)
+        if let before { seen?.measured.hostActivity = HostActivity.withThisProcess?.since(before) }
+        return seen
     }
 
     /// Measures a block on the calling thread. A trial that was stopped before it had measured has no part.

@@ -27,6 +27,7 @@ enum ProcessUsage {
             else { continue }
             let ended = ((UInt64(rest[14]) ?? 0) + (UInt64(rest[15]) ?? 0)) * tick
             counts[.processorNanoseconds, default: 0] += UInt64(time.tv_sec * 1_000_000_000 + time.tv_nsec) + ended
+            counts[.userNanoseconds, default: 0] += ((UInt64(rest[12]) ?? 0) + (UInt64(rest[14]) ?? 0)) * tick
             if let bytes = Self.number("write_bytes:", in: "/proc/\(process)/io") {
                 counts[.diskBytes, default: 0] += bytes
             }
