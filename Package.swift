@@ -252,7 +252,8 @@ let package = Package(
             name: "Harness",
             dependencies: [
                 "Builds", "Deployments", "InputFiles", "LoadGeneration", "LoopbackRuntime", "Measurement", "Migration",
-                "Placement", "ProtocolKit", "RESPServers", "Ranks", "Records", "Simulation", "SystemFiles",
+                "Placement", "ProtocolKit", "RESPServers", "Ranks", "Records", "Simulation", "Statistics",
+                "SystemFiles",
                 "ThreadLocks", "UserText", "Verification", "Workload", .product(name: "Yams", package: "Yams"),
             ], path: "Sources/Bench/Harness", swiftSettings: untimed),
 

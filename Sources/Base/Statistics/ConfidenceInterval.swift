@@ -37,3 +37,12 @@ public func binomialInterval(successes: Int, trials: Int, level: Double = 0.95) 
         }
     return ConfidenceInterval(lower: lower, upper: upper, level: level)
 }
+
+/// Half the width of Student's interval for the mean of independent samples; nil with fewer than two.
+package func marginOfMean(_ samples: [Double], level: Double) -> Double? {
+    guard samples.count > 1, let middle = mean(samples) else { return nil }
+    let degrees = Double(samples.count - 1)
+    let variance = samples.reduce(0) { $0 + ($1 - middle) * ($1 - middle) } / degrees
+    return SpecialFunctions.studentQuantile((1 + level) / 2, degrees: degrees)
+        * (variance / Double(samples.count)).squareRoot()
+}

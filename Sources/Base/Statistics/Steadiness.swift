@@ -11,7 +11,8 @@ public struct Steadiness: Sendable, Codable, Equatable {
     public let verdict: Verdict
     /// The second half's mean over the first's; nil if too short.
     public let halvesRatio: Double?
-    /// The drift over the whole window by Theil and Sen's slope, as a share of the median; nil if too short.
+    /// The drift over the whole window by Theil and Sen's slope, as a share of the median, or the size of a step;
+    /// nil if too short.
     public let relativeDrift: Double?
     /// The Mann–Kendall test's two-sided p-value for "no trend"; nil if too short.
     public let trendPValue: Double?
@@ -24,59 +25,102 @@ public struct Steadiness: Sendable, Codable, Equatable {
     /// The minimum number of intervals for a verdict.
     public static let fewestIntervals = 8
 
+    /// The size of the trend or step that decided, as a share; 0 if none did.
+    package var change: Double { verdict == .drifting ? relativeDrift ?? -1 : 0 }
+
     /// Judges the throughputs of a window's intervals, in order.
     ///
-    /// Throughput is drifting if the Mann–Kendall test finds a trend at the 1 % level *and* the trend exceeds
-    /// `tolerance` over the window, or if the two halves differ by more than `tolerance` and Welch's t exceeds 3. Both
-    /// significance and size are required: with many intervals the smallest trend is significant, and with few any
-    /// noise looks large. Long windows are first merged into at most 200 intervals.
+    /// Neighbouring intervals are correlated, so they are first merged into ten parts. Throughput is drifting if those
+    /// have a trend or a step that is significant at the 1 % level *and* exceeds `tolerance`.
     public static func judge(_ throughputs: [Double], tolerance: Double = 0.05) -> Steadiness {
-        precondition(throughputs.allSatisfy { $0 >= 0 && $0.isFinite }, "throughputs are not negative")
-        let series = joined(throughputs)
-        guard series.count >= fewestIntervals, let middle = median(series), middle > 0 else {
-            let reason =
-                series.count < fewestIntervals
-                ? "\(throughputs.count) intervals, at least \(fewestIntervals) are needed"
-                : "nothing completed in at least half of the intervals"
-            return Steadiness(
-                verdict: series.count < fewestIntervals ? .tooShort : .drifting, halvesRatio: nil, relativeDrift: nil,
-                trendPValue: nil, reason: reason)
+        judge(throughputs, named: "throughput", tolerance: tolerance)
+    }
+
+    /// The same for any figure.
+    package static func judge(_ values: [Double], named name: String, tolerance: Double) -> Steadiness {
+        precondition(values.allSatisfy { $0 >= 0 && $0.isFinite }, "the figures are not negative")
+        guard values.count >= fewestIntervals else {
+            return Steadiness(.tooShort, "\(values.count) intervals, at least \(fewestIntervals) are needed")
+        }
+        let series = parts(of: values)
+        guard let middle = median(series), middle > 0 else {
+            return Steadiness(.drifting, "nothing completed in at least half of the window")
         }
         let trend = MannKendall(series)
         let drift = trend.slope * Double(series.count - 1) / middle
-        let first = Array(series[..<(series.count / 2)])
-        let second = Array(series[((series.count + 1) / 2)...])
-        let firstMean = mean(first)!
-        let ratio = firstMean > 0 ? mean(second)! / firstMean : .greatestFiniteMagnitude
-        func percent(_ share: Double) -> String { "\((share * 1000).rounded() / 10) %" }
-        func make(_ verdict: Verdict, _ reason: String) -> Steadiness {
+        let halves = Step(in: series, at: series.count / 2).change + 1
+        func make(_ verdict: Verdict, by change: Double, _ reason: String) -> Steadiness {
             Steadiness(
-                verdict: verdict, halvesRatio: ratio, relativeDrift: drift, trendPValue: trend.pValue, reason: reason)
+                verdict: verdict, halvesRatio: halves, relativeDrift: change, trendPValue: trend.pValue, reason: reason)
         }
-        if abs(drift) > tolerance, trend.pValue < 0.01 {
-            return make(.drifting, "throughput drifts by \(percent(drift)) over the window")
+        let steps = (1..<series.count).map { Step(in: series, at: $0) }
+        let step = steps.max { $0.statistic < $1.statistic } ?? steps[0]
+        let bound = SpecialFunctions.studentQuantile(
+            1 - level / 2 / Double(steps.count), degrees: Double(series.count - 2))
+        if abs(step.change) > tolerance, step.statistic > bound {
+            return make(.drifting, by: step.change, "\(name) drifts by \(percent(step.change)) within the window")
         }
-        if abs(ratio - 1) > tolerance, abs(welch(first, second)) > 3 {
-            return make(.drifting, "the second half differs from the first by \(percent(ratio - 1))")
+        guard abs(drift) > tolerance else {
+            return make(.steady, by: drift, "drift \(percent(drift)), tolerance \(percent(tolerance))")
         }
-        return make(.steady, "drift \(percent(drift)), halves \(percent(ratio - 1)), tolerance \(percent(tolerance))")
+        guard trend.pValue < level else { return make(.tooShort, by: drift, "\(name) varies too much to tell a drift") }
+        return make(.drifting, by: drift, "\(name) drifts by \(percent(drift)) over the window")
     }
 
-    private static func joined(_ series: [Double]) -> [Double] {
-        let size = (series.count + 199) / 200
-        guard size > 1 else { return series }
-        return stride(from: 0, to: series.count - size + 1, by: size).map { mean(Array(series[$0..<$0 + size]))! }
+    /// Judges the throughputs of several starts of a server. Their levels may differ, so each has a slope of its own.
+    ///
+    /// - Returns: nil unless three starts have two intervals each.
+    package static func judge(starts: [[Double]], tolerance: Double) -> Steadiness? {
+        let drifts = starts.map(parts).filter { $0.count > 1 }.compactMap { series in
+            mean(series).flatMap { $0 > 0 ? MannKendall(series).slope * Double(series.count - 1) / $0 : nil }
+        }
+        guard drifts.count > 2, let drift = mean(drifts), let margin = marginOfMean(drifts, level: 1 - level) else {
+            return nil
+        }
+        guard abs(drift) > tolerance else {
+            return Steadiness(
+                .steady, "drift \(percent(drift)) after a start, tolerance \(percent(tolerance))", drift: drift)
+        }
+        guard abs(drift) > margin else {
+            return Steadiness(.tooShort, "throughput varies too much to tell a drift", drift: drift)
+        }
+        return Steadiness(.drifting, "throughput drifts by \(percent(drift)) after each start", drift: drift)
     }
 
-    /// Welch's t statistic; the largest finite value if the means differ and both variances are zero.
-    private static func welch(_ a: [Double], _ b: [Double]) -> Double {
-        func squaredError(_ x: [Double]) -> Double {
-            let m = mean(x)!
-            return x.reduce(0) { $0 + ($1 - m) * ($1 - m) } / Double(x.count - 1) / Double(x.count)
+    /// The means of ten nearly equal parts of a series, or the series if it is shorter.
+    package static func parts(of series: [Double]) -> [Double] {
+        let count = min(10, series.count)
+        return (0..<count).compactMap {
+            mean(Array(series[$0 * series.count / count..<($0 + 1) * series.count / count]))
         }
-        let difference = mean(b)! - mean(a)!
-        let error = (squaredError(a) + squaredError(b)).squareRoot()
-        return error > 0 ? difference / error : difference == 0 ? 0 : .greatestFiniteMagnitude
+    }
+
+    private static let level = 0.01
+
+    private static func percent(_ share: Double) -> String { "\((share * 1000).rounded() / 10) %" }
+}
+
+extension Steadiness {
+    private init(_ verdict: Verdict, _ reason: String, drift: Double? = nil) {
+        self.init(verdict: verdict, halvesRatio: nil, relativeDrift: drift, trendPValue: nil, reason: reason)
+    }
+}
+
+/// The difference between the means before and after a place in a series.
+private struct Step {
+    /// As a share of the first mean.
+    let change: Double
+    /// The size of Student's t.
+    let statistic: Double
+
+    init(in series: [Double], at place: Int) {
+        let before = mean(Array(series[..<place])) ?? 0
+        let after = mean(Array(series[place...])) ?? 0
+        let residuals = series.indices.map { series[$0] - ($0 < place ? before : after) }
+        let variance = residuals.reduce(0) { $0 + $1 * $1 } / Double(series.count - 2)
+        let weight = 1 / Double(place) + 1 / Double(series.count - place)
+        change = before > 0 ? after / before - 1 : 1
+        statistic = after == before ? 0 : abs(after - before) / (variance * weight).squareRoot()
     }
 }
 

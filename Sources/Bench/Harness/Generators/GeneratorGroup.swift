@@ -14,6 +14,7 @@ package final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind 
     private let servers: any Deployment
     private let watch: Mutex<ProcessWatch>
     private let interruption = Interruption()
+    private let probe: SpeedProbe
     private let removal: RemovalProgress
 
     /// The history that this process judges; nil without generators.
@@ -29,6 +30,8 @@ package final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind 
         onPhase: @escaping @Sendable (_ generator: Int, LoadPhase) -> Void
     ) throws {
         var sessions: [LoadSession] = []
+        let probe = SpeedProbe()
+        self.probe = probe
         do {
             for generator in generators {
                 var seat = LoadSeat(plan, generator: generator)
@@ -40,7 +43,10 @@ package final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind 
             // Poll the nodes often, to measure how long they were stopped.
             watch = Mutex(
                 try ProcessWatch(sessions.map(\.loop), isRank: plan.ranks != nil) {
-                    try StandstillWatch { _ = servers.incidents() }
+                    try StandstillWatch {
+                        _ = servers.incidents()
+                        probe.beat()
+                    }
                 })
         } catch {
             for session in sessions { session.close() }
@@ -65,7 +71,9 @@ package final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind 
         case .pauseHolder: for session in sessions(first: true) { session.pauseHolder() }
         case .reconnect: for session in sessions { session.reconnect() }
         case .surround(let isOn): for session in sessions { session.surround(isOn) }
-        case .mark(let isStart): watch.withLock { isStart ? $0.begin() : $0.end() }
+        case .mark(let isStart):
+            probe.set(isOn: isStart)
+            watch.withLock { isStart ? $0.begin() : $0.end() }
         case .status: return LoadReply(status: status())
         case .progress: return LoadReply(progress: sessions.map { $0.progress() }.joined { $0.add($1) })
         case .readPins: readPins()
@@ -129,6 +137,7 @@ package final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind 
 
     private func report() -> LoadReport {
         var report = LoadReport(use: watch.withLock { $0.use })
+        report.use.speeds = probe.speeds
         for session in sessions {
             let (recorder, lateness) = session.loop.queue.sync { (session.recorder, session.lateness) }
             let figures = recorder.figures(firstClient: session.share.clients.lowerBound)

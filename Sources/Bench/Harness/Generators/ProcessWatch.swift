@@ -13,6 +13,8 @@ struct ProcessUse: Sendable, Codable {
     /// The processor time of the rank's messenger.
     var messengerNanoseconds: UInt64 = 0
     var activity: HostActivity?
+    /// See ``SpeedProbe``.
+    var speeds: [Double]?
     /// How long the process was stopped; nil if the kernel doesn't say.
     var stoppedNanoseconds: UInt64?
 

@@ -80,6 +80,7 @@ final class TrialWatch {
             measured.generatorCost = own
         }
         measured.hostActivity = generators.first?.activity
+        measured.hostSpeeds = generators.first?.speeds
         measured.counters = counters()
         measured.counters.diskBytes = difference(.diskBytes)
         measured.server = isShared ? sharedServer(own, loopNanoseconds) : servers(last)

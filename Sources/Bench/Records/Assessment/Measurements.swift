@@ -19,6 +19,7 @@ package struct Measurements: Sendable {
     package var server = ProcessCost()
     package var generatorCost = ProcessCost()
     package var hostActivity: HostActivity?
+    package var hostSpeeds: [Double]?
     package var counters = TrafficCounters()
     package var events: [NamedCount] = []
     package var incidents: [IncidentRecord]?
@@ -51,6 +52,7 @@ package struct Measurements: Sendable {
         server = record.server
         generatorCost = record.generatorCost
         hostActivity = record.hostActivity
+        hostSpeeds = record.hostSpeeds
         counters = record.counters
         events = record.events
         incidents = record.incidents
@@ -80,6 +82,7 @@ extension TrialRecord {
         server = measured.server
         generatorCost = measured.generatorCost
         hostActivity = measured.hostActivity
+        hostSpeeds = measured.hostSpeeds
         counters = measured.counters
         events = measured.events
         incidents = measured.incidents

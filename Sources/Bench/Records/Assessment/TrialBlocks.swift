@@ -127,6 +127,7 @@ extension TrialRecord {
         validity.add(earlier: earlier.validity)
         generator.adapterLimit = earlier.generator.adapterLimit ?? generator.adapterLimit
         if earlier.isInterrupted { isInterrupted = true }
+        hostSpeeds = hostSpeeds.map { (earlier.hostSpeeds ?? []) + $0 }
         server.add(earlier.server)
         generatorCost.add(earlier.generatorCost)
         if let activity = earlier.hostActivity { hostActivity?.add(activity) } else { hostActivity = nil }

@@ -192,38 +192,6 @@ enum TrialValidity {
                 + (worth.map { ", worth \($0)" } ?? ""))
     }
 
-    /// On long links, users finish in waves, one for each round trip or more. Fewer waves than this show no trend.
-    private static let leastRoundTrips: UInt64 = 40
-    /// With fewer waves, one more or less changes the throughput by over a fifth.
-    private static let leastWaves: UInt64 = 5
-
-    private static func judgeSteadiness(_ record: inout TrialRecord) {
-        guard let timeline = record.timeline else { return }
-        let needed = leastRoundTrips * record.plan.paceOfSurroundings.nanoseconds
-        let median = record.allOperations.latency.value(atPercentile: 50) ?? 0
-        guard record.windowNanoseconds >= needed else {
-            let advice = "a --duration of \(leastRoundTrips) round trips, \(Quantity.describe(nanoseconds: needed))"
-            guard record.plan.isClosedLoop, record.windowNanoseconds < leastWaves &* median else {
-                return record.validity.note(.tooFewSamples, "steadiness needs \(advice)")
-            }
-            return record.validity.refuse(
-                .notSteady,
-                "a user ends fewer than \(leastWaves) operations in the window; throughput needs \(advice), "
-                    + "and a quarter of that as --warm-up")
-        }
-        let whole = Int(record.windowNanoseconds / timeline.intervalNanoseconds)
-        let intervals = timeline.completedPerInterval.prefix(whole).map { Double($0) }
-        // Most intervals between two waves are empty, so those of one wave are joined.
-        let size = needed > 0 && record.plan.isClosedLoop ? Int(median / timeline.intervalNanoseconds) + 1 : 1
-        let waves = (0..<intervals.count / size).map { intervals[($0 * size)...].prefix(size).reduce(0, +) }
-        let steadiness = Steadiness.judge(waves, tolerance: 0.15)
-        record.steadiness = steadiness
-        switch steadiness.verdict {
-        case .steady: break
-        case .drifting: record.validity.refuse(.notSteady, steadiness.reason)
-        default: record.validity.note(.tooFewSamples, steadiness.reason)
-        }
-    }
 }
 
 extension TrialRecord {

@@ -98,6 +98,7 @@ package enum MetricDocumentation {
         ("generatorCost", "The resources that the load generator used."),
         ("host", "The machine and build."),
         ("hostActivity", "The activity of the whole machine over the window: idle, stolen, under pressure."),
+        ("hostSpeeds", "The machine's speed at a fixed piece of work, in each tenth of each block."),
         ("incidents", "Servers that exited, restarted or stalled without a planned fault."),
         ("isInterrupted", "Whether the trial was interrupted."),
         ("messages", "The messages of Maelstrom nodes around a violation."),

@@ -58,6 +58,8 @@ public struct TrialRecord: Sendable, Codable {
     public var generatorCost = ProcessCost()
     /// The activity of the whole machine over the window.
     public var hostActivity: HostActivity?
+    /// The machine's speed at a fixed piece of work, in each tenth of each block.
+    package var hostSpeeds: [Double]?
     /// Messages, syncs and so on over the window, all nodes together.
     public var counters = TrafficCounters()
     /// Counts of protocol events such as elections, redirects and retries, sorted by name. A killed node contributes

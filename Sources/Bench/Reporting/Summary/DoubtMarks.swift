@@ -29,7 +29,7 @@ extension Validity.Reason {
             case .generatorLimited: "the load generator was late or too busy"
             case .serverLost: "a server ended although no fault was planned"
             case .stoodStill: "a server or the generator was stopped for a while"
-            case .notSteady: "the rate drifted, so another run may differ"
+            case .notSteady: "rate or latency drifted, so another run may differ"
             case .noisyHost: "other work disturbed the machine; another run may differ"
             case .noiseUnchecked: "other work may have disturbed the machine"
             case .faultMissed: "a planned fault didn't happen"
