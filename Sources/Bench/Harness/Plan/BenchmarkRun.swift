@@ -81,6 +81,7 @@ package struct BenchmarkRun {
         // The steps of a search share their servers.
         let searched = KeptServers(ifSlowerThan: 0)
         var variant: String?
+        var remeasuring = Remeasuring()
         defer { searched.release() }
         var trials = PlanRun<TrialRecord>(
             perform: { trial in
@@ -88,7 +89,13 @@ package struct BenchmarkRun {
                 variant = trial.variant
                 var own = try scheduler.member(trial)
                 own.environment.kept = trial.search == nil ? nil : searched
-                return try done.first { $0.plan == trial } ?? scheduler.record(of: own)
+                if let record = done.first(where: { $0.plan == trial }) { return record }
+                // An exported history must be that of the record.
+                guard histories == nil else { return try scheduler.record(of: own) }
+                return try remeasuring.record(of: trial) { plan in
+                    own.plan = plan
+                    return try scheduler.observe(own)
+                }
             },
             save: { record in
                 if !done.contains(where: { $0.plan == record.plan }) { try results.append(record) }

@@ -106,6 +106,23 @@ struct InterleavingTests {
         try #require(Assessment.record(of: blocks, in: .init(of: blocks[0].measured.plan, firstTrial: 1)))
     }
 
+    @Test("a disturbed window is measured again twice at most, and never one with a violation")
+    func remeasured() throws {
+        let quiet = try Self.block([10, 10])
+        var noisy = quiet
+        noisy.measured.hostActivity = try HostActivity.now()
+        noisy.measured.hostActivity?.throttledNanoseconds = 500_000_000
+        var broken = noisy
+        broken.history?.verdicts[0].verdict = .violated(Counterexample(summary: "both inside"))
+        for windows in [[quiet], [noisy, quiet], [noisy, noisy, noisy], [noisy, broken]] {
+            var rest = windows + [quiet]
+            var remeasuring = Remeasuring()
+            let record = remeasuring.record(of: quiet.measured.plan) { _ in rest.removeFirst() }
+            #expect(rest.count == 1)
+            #expect(record?.validity == windows.last.map(Assessment.record)?.validity)
+        }
+    }
+
     @Test("joining blocks keeps the worst verdict, and doesn't average unfairness away")
     func joined() throws {
         let broken = Verdict.violated(Counterexample(summary: "both inside"))
