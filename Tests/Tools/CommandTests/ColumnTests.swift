@@ -141,7 +141,8 @@ struct ColumnTests {
     ]
 
     /// These need a comparison, a launcher or a restart in time, so a record is given the fields that they stem from.
-    private static let ofOtherCommands = "arm block generator_ranks restart_ns"
+    private static let ofOtherCommands =
+        "arm block generator_ranks restart_ns throughput_margin latency_p50_margin latency_p99_margin"
 
     private static func names(_ text: String) -> [String] {
         text.split(whereSeparator: \.isWhitespace).map(String.init)
@@ -173,6 +174,9 @@ struct ColumnTests {
         other.plan.ranks = RankPlacement(nodes: [1], load: [0])
         other.faults = [FaultRecord(fault: "restart 0", afterNanoseconds: 1)]
         other.faults[0].restartNanoseconds = 1
+        other.blocks = BlockRecord(firstTrial: 1, throughputs: [1, 2, 3])
+        other.blocks?.p50Nanoseconds = [1, 2, 3]
+        other.blocks?.p99Nanoseconds = [1, 2, 3]
         #expect(Self.empty(of: Self.ofOtherCommands, in: other) == [])
     }
 

@@ -8,6 +8,9 @@ struct TrialBlocks {
     /// The sum of the blocks so far, without verdicts and extras.
     private var sum: TrialRecord?
     private var throughputs: [Double] = []
+    /// The p50 and the p99 of each block.
+    private var percentiles: [[UInt64]] = []
+    private var latency = LatencyHistogram.packed()
     private var verdicts: [[JudgedProperty]] = []
     private var extras: [NamedValue] = []
     /// The operations of each block's least served client, of its second least served, and so on, added up.
@@ -26,6 +29,9 @@ struct TrialBlocks {
         let before = sum?.completedPerClient ?? next.completedPerClient.map { _ in 0 }
         let ranked = zip(next.completedPerClient, before).map { $0 &- $1 }.sorted()
         completedByRank = completedByRank.isEmpty ? ranked : zip(completedByRank, ranked).map { $0 &+ $1 }
+        let all = next.workLatency
+        percentiles.append(all.subtracting(latency).values(atPercentiles: [50, 99]) ?? [0, 0])
+        latency = all
         verdicts.append(block.verdicts)
         extras += block.extras
         sum = next
@@ -37,6 +43,8 @@ struct TrialBlocks {
         record.plan = series.plan
         record.blocks = BlockRecord(
             firstTrial: series.firstTrial, throughputs: throughputs, discarded: series.discarded)
+        record.blocks?.p50Nanoseconds = percentiles.map { Double($0[0]) }
+        record.blocks?.p99Nanoseconds = percentiles.map { Double($0[1]) }
         // Each block may favour other clients. Adding up by client would hide that.
         record.fairness = Fairness(completedByRank.map { Double($0) })
         record.verdicts = joinedVerdicts
@@ -102,6 +110,13 @@ extension ServiceFigure.Joining {
 }
 
 extension TrialRecord {
+    /// The latencies of ``headline``, without its costly analysis of the timeline.
+    fileprivate var workLatency: LatencyHistogram {
+        var bare = self
+        bare.timeline = nil
+        return bare.headline.latency
+    }
+
     /// The operations that count as throughput.
     fileprivate var usefulOperations: Double {
         operations.reduce(0) { $0 + ($1.addsToThroughput ? Double($1.usefulCount) : 0) }

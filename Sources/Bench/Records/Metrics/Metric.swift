@@ -90,8 +90,9 @@ public struct Metric: Sendable {
     public static let all: [Metric] =
         settings + outcome + latencies + transactions + isolation + fairness + costs + judgements + [
             storage, diskBytes,
-        ] + generators + retries + later + [longestOutage] + furtherSettings
+        ] + generators + retries + later + [longestOutage] + latest
 
+    private static let latest = furtherSettings + margins
     private static let later = surroundings + recovery + snapshots + routing + ledgers + partitions + files
 
     /// The metric of this name or alias, of a measured row or of the simulator.

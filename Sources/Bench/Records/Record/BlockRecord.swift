@@ -8,6 +8,9 @@ package struct BlockRecord: Sendable, Codable, Hashable {
     package var discarded: Int
     /// The blocks, from 0, that ran on the servers of the block before, because those take long to start; nil if none did.
     package var continued: [Int]?
+    /// The median and the 99th percentile of latency in each block; 0 for a block without an answer.
+    package var p50Nanoseconds: [Double]?
+    package var p99Nanoseconds: [Double]?
 
     package init(firstTrial: Int, throughputs: [Double], discarded: Int = 0) {
         self.firstTrial = firstTrial

@@ -132,6 +132,14 @@ struct Figure: Sendable {
         reading(of: row).flatMap { $0.certainty == .tooFewSamples ? nil : $0.middle }
     }
 
+    /// The words after the figure that give its precision, such as ` ±4 %`; empty if that isn't known.
+    func marginText(of row: ResultRow) -> String {
+        guard let reading = reading(of: row), reading.certainty == .measured,
+            let margin = metric.flatMap(Precision.init)?.margin(around: reading.middle, of: row.repetitions)
+        else { return "" }
+        return " ±\(HumanUnits.fixed(max(1, (margin * 100).rounded(.up)), 0)) %"
+    }
+
     private func hasTooFewSamples(_ row: MetricRow) -> Bool {
         guard let quantile, case .tooFew = row.operation.interval(ofQuantile: quantile) else { return false }
         return true

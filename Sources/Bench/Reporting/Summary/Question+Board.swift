@@ -90,6 +90,7 @@ extension Question {
         }
         let hasSeries = figures[0].unendedWords != nil || (rows.count == 1 && plan.subject.hasConnections)
         let more = contest.rows.count - rows.count
+        let marginWidth = rows.map { figures[0].marginText(of: $0).count }.max() ?? 0
         let essential = figures.lastIndex { figure in essentialFigures.contains { $0.title == figure.title } } ?? 0
         return Board(
             title: title, settings: labels.settings,
@@ -97,12 +98,14 @@ extension Question {
             rows: rows.map { row in
                 let reading = figures[0].reading(of: row).flatMap { $0.certainty == .tooFewSamples ? nil : $0 }
                 let served = row.plan.faults.isEmpty ? row.servedWords : nil
+                var cells = figures.map { Self.text(of: $0, in: row) }
+                cells[0] += figures[0].marginText(of: row).padded(before: marginWidth)
                 return Board.Row(
                     label: sweep?.quantity.phrase(row.plan) ?? labels[row],
                     share: rows.count > 1 && largest > 0 ? reading.map { $0.middle / largest } : nil,
                     series: !hasSeries
                         ? [] : Strip.levels(of: TrialTimeline.steps(of: row.records[0], most: 100).map(\.perSecond)),
-                    cells: adding(row.records[0].promise ?? "–", to: figures.map { Self.text(of: $0, in: row) }),
+                    cells: adding(row.records[0].promise ?? "–", to: cells),
                     mark: ([marks.mark(of: row)] + [served].compactMap(\.self)).filter { !$0.isEmpty }.joined(
                         separator: " "),
                     tone: row.tone, isWinner: row.plan == winner?.plan)

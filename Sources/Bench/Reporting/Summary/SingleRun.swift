@@ -43,6 +43,7 @@ struct SingleRun {
         let cells = shown.map { figure in
             var cell = figure.cell(of: row)
             cell.detail = ""
+            cell.text += figure.marginText(of: row)
             if figure.title == Figure.throughput.title, let served = row.servedWords {
                 cell.text += " (\(served)\(row.plan.faults.isEmpty ? "" : " in time"))"
             }
