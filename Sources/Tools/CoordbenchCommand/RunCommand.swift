@@ -37,7 +37,7 @@ struct RunCommand: ParsableCommand {
             see. With --rate it is an open loop, and latency is measured from each operation's scheduled start.
 
             Several systems under one closed loop are measured in turns, in up to 8 blocks with new processes each \
-            (the servers of a real system stay up). \
+            (servers that start slowly stay up). \
             Only then does the report name a winner, and only if its 99 % interval shows a lead of more than 2 %.
 
             Ctrl-C ends the current trial and saves the results so far; --resume continues from there. \
@@ -87,6 +87,12 @@ struct RunCommand: ParsableCommand {
         completion: .directory)
     var histories: String?
 
+    @Option(
+        help: ArgumentHelp(
+            "Start the systems again and again until their throughput is this precise, such as 2%. "
+                + "That takes from one to ten times --duration.", valueName: "share"))
+    var precision: String?
+
     @Flag(help: "Print all findings and tables below the summary.")
     var details = false
 
@@ -113,6 +119,9 @@ struct RunCommand: ParsableCommand {
     mutating func validate() throws {
         systems += try maelstrom.takeSystems()
         load.takePasswords(for: systems)
+        if precision != nil, noTurns || histories != nil || resume != nil {
+            throw ValidationError("--precision doesn't go with --no-turns, --histories or --resume.")
+        }
         if resume != nil {
             guard systems.allSatisfy(RunRequest.isSystemFile), load.isEmpty, output == nil else {
                 throw ValidationError(
@@ -145,7 +154,17 @@ struct RunCommand: ParsableCommand {
         // Validate the request before contacting any server.
         func planned(on servers: KnownServers) throws -> Plan {
             var plan = try request.plan(catalogue: .offered, quick: quick, servers: servers)
-            if noTurns || quick != nil || histories != nil { plan.interleavings = [] }
+            if noTurns || quick != nil || histories != nil {
+                plan.interleavings = []
+            } else {
+                // A run of an earlier version is resumed with its own windows.
+                if earlier?.records.contains(where: { !$0.plan.subject.hasUsers && plan.trials.contains($0.plan) })
+                    != true
+                {
+                    plan.shortenRings()
+                }
+                if let precision { try plan.measure(toWithin: precision) }
+            }
             for place in plan.trials.indices { try answer.apply(to: &plan.trials[place]) }
             return plan
         }

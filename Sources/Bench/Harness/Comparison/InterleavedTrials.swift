@@ -10,11 +10,15 @@ import Records
 struct InterleavedTrials {
     /// Whether the others go on after a trial whose own servers have failed.
     var outlastsFailures = false
+    /// Nil to end after the planned blocks.
+    var goal: PrecisionGoal?
     /// A trial, and what its blocks have given so far.
     private struct Entrant {
         let plan: PlannedTrial
         var seen: [Observations] = []
         var figures: LoadFigures?
+
+        var throughputs: [Double] { seen.indices.map { seen[$0].throughput(after: $0 > 0 ? seen[$0 - 1] : nil) } }
     }
 
     private var entrants: [Entrant]
@@ -55,7 +59,7 @@ struct InterleavedTrials {
             series.isCutShort = isInterrupted
             return Assessment.record(of: rest.entrants[place].seen, in: series)
         }
-        while kept < blocks, !isCutShort, !rest.entrants.isEmpty {
+        while kept < blocks || rest.needsBlock(after: kept), !isCutShort, !rest.entrants.isEmpty {
             let parts: [Part?]
             do {
                 parts = try rest.block(kept)
@@ -75,7 +79,7 @@ struct InterleavedTrials {
             if !isCutShort, kept == 0, Self.areTooSlow(parts.compactMap { $0?.seen }) {
                 return rest.oneByOne(after: outcome)
             }
-            if !isCutShort, discarded < max(1, blocks / 4),
+            if !isCutShort, discarded < max(1, max(blocks, kept) / 4),
                 Self.isWorthRepeating(parts.map { $0?.seen }, after: rest.entrants.map(\.seen.last))
             {
                 discarded += 1
@@ -87,8 +91,24 @@ struct InterleavedTrials {
             }
             kept += 1
         }
+        if !isCutShort { rest.noteMissedGoals() }
         outcome.records += rest.entrants.indices.compactMap { record(at: $0, isInterrupted: isCutShort) }
         return outcome
+    }
+
+    private func needsBlock(after count: Int) -> Bool {
+        guard let goal, count < goal.mostWindows * blocks else { return false }
+        return entrants.contains { !goal.isMet(by: $0.throughputs) && $0.seen.last?.showsDefect != true }
+    }
+
+    private mutating func noteMissedGoals() {
+        guard let goal else { return }
+        for (place, entrant) in entrants.enumerated()
+        where entrant.seen.count >= goal.mostWindows * blocks && !goal.isMet(by: entrant.throughputs) {
+            entrants[place].seen[0].notes.append(
+                "the throughput of \(entrant.plan.variant) varied too much for ±\(MetricText.number(goal.share * 100)) % in \(entrant.seen.count) blocks"
+            )
+        }
     }
 
     /// Whether the other trials go on after a failure.
@@ -157,8 +177,9 @@ struct InterleavedTrials {
         let entrant = entrants[place]
         var member = try scheduler.member(entrant.plan)
         member.figures = entrant.figures
-        member.environment.kept = servers
-        member.plan.windowNanoseconds = entrant.plan.windowNanoseconds.part(number, of: blocks)
+        // Blocks on the same servers add no precision.
+        member.environment.kept = goal == nil ? servers : nil
+        member.plan.windowNanoseconds = entrant.plan.windowNanoseconds.part(number % blocks, of: blocks)
         // Other people's programs may take long to warm up, so they get the whole warm-up after each start.
         let isCold =
             entrant.plan.subject.sharesServers

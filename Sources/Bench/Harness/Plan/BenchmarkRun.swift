@@ -104,10 +104,11 @@ package struct BenchmarkRun {
         // A search that fails has fewer trials than when it is resumed, which would renumber all after it.
         let goesOn = outlastsFailures && plan.trials.allSatisfy { $0.search == nil }
         trials.outlastsFailures = goesOn
-        trials.together = { all, blocks in
+        trials.together = { all, interleaving in
             searched.release()
             let rest = all.filter { trial in !done.contains { $0.plan == trial } }
-            var interleaved = InterleavedTrials(rest, blocks: blocks, on: scheduler)
+            var interleaved = InterleavedTrials(rest, blocks: interleaving.blocks, on: scheduler)
+            interleaved.goal = interleaving.goal
             interleaved.outlastsFailures = goesOn
             let outcome = interleaved.run()
             return (all.map { trial in (done + outcome.records).first { $0.plan == trial } }, outcome.failures)

@@ -11,6 +11,8 @@ package struct Interleaving: Sendable, Codable, Hashable {
     package var places: Range<Int>
     /// The number of blocks into which each trial's window is divided.
     package var blocks: Int
+    /// When further blocks of the same length end; nil if there are none.
+    package var goal: PrecisionGoal?
 
     /// The number of blocks over all repetitions: enough to show a difference of 20 % on a noisy machine.
     static let usualBlocks = 8
@@ -21,8 +23,11 @@ package struct Interleaving: Sendable, Codable, Hashable {
     ///
     /// Only closed loops can be interleaved. An open loop's queue would empty between turns, which hides overload and
     /// stalls.
-    init?(_ trials: [PlannedTrial], at first: Int, repetitions: Int) {
-        guard trials.count > 1, trials.allSatisfy({ $0.canRest && $0.isClosedLoop && !$0.runsInSimulator }) else {
+    init?(_ trials: [PlannedTrial], at first: Int, repetitions: Int, goal: PrecisionGoal? = nil) {
+        self.goal = goal
+        guard trials.count > 1 || goal != nil,
+            trials.allSatisfy({ $0.canRest && $0.isClosedLoop && !$0.runsInSimulator })
+        else {
             return nil
         }
         let possible = trials.map { Int(clamping: $0.windowNanoseconds / $0.shortestBlockNanoseconds) }.min() ?? 0

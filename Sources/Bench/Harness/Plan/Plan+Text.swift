@@ -17,10 +17,14 @@ extension Plan {
             ] + further.map { $0.text(for: trial) ?? "-" }
         }
         let count = "\(trials.count) \(trials.count == 1 ? "trial" : "trials")"
-        let together = interleavings.map { "\($0.places.lowerBound + 1) to \($0.places.upperBound)" }
+        let most = interleavings.compactMap(\.goal?.mostWindows).max()
+        let together = interleavings.filter { $0.places.count > 1 }.map {
+            "\($0.places.lowerBound + 1) to \($0.places.upperBound)"
+        }
         let turns = together.isEmpty ? "" : "measured in turns: \(together.joined(separator: ", "))\n"
         return (summary.isEmpty ? "" : Printable.lines(summary) + "\n\n") + TextTable(header: header, rows: rows).text
             + "\n\(turns)\(count), about \(Quantity.describe(nanoseconds: estimatedNanoseconds))"
+            + (most.map { ", or up to \($0) times that until the throughput is precise" } ?? "")
     }
 
     /// The settings without a column of their own that a flag gives, or in which trials differ.

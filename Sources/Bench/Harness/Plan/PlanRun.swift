@@ -26,7 +26,7 @@ package struct PlanRun<Result: Sendable> {
     /// Runs interleaved trials in a number of blocks. It returns a result for each, or nil if it has
     /// measured nothing.
     package typealias Together = (
-        _ trials: [PlannedTrial], _ blocks: Int
+        _ trials: [PlannedTrial], _ interleaving: Interleaving
     ) -> (results: [Result?], failures: [TrialFailures.Failure])
 
     /// Runs the plan's interleavings; if nil, all trials run one after the other.
@@ -121,8 +121,8 @@ package struct PlanRun<Result: Sendable> {
             }
         }
         guard !trials.isEmpty else { return true }
-        progress.began(together: trials, of: plan)
-        let (results, failures) = together(trials, interleaving.blocks)
+        if trials.count > 1 { progress.began(together: trials, of: plan) } else { progress.began(trials[0], of: plan) }
+        let (results, failures) = together(trials, interleaving)
         for failure in failures { _ = note(failure, in: &outcome) }
         var isWhole = true
         for (trial, result) in zip(trials, results) {

@@ -256,7 +256,7 @@ extension ClusterTrial {
         if let left = removeWrites() { seen.notes.append(left) }
         watch.fill(&seen.measured, generators: generators.map(\.use))
         if plan.ranks != nil { seen.measured.addRanks(reports, of: load, watch) }
-        if load.turns == 1, environment.kept == nil || plan.search != nil, plan.ranks == nil {
+        if load.turns == 1, !readsAtRest, environment.kept == nil || plan.search != nil, plan.ranks == nil {
             seen.snapshots = deployment.abilities.snapshots?(seen.windowStart) ?? []
         }
         seen.isInterrupted = environment.interruption.isRequested

@@ -27,7 +27,9 @@ package enum Assessment {
     /// The record of a trial that was measured in several blocks; nil without any.
     package static func record(of blocks: [Observations], in series: Series) -> TrialRecord? {
         var sum = TrialBlocks()
-        for block in blocks { sum.add(findings(in: block)) }
+        for (block, previous) in zip(blocks, [nil] + blocks) {
+            sum.add(findings(in: block), throughput: block.throughput(after: previous))
+        }
         var record = sum.record(in: series)
         let continued = blocks.indices.dropFirst().filter { blocks[$0 - 1].servers?.staysUp == true }
         if !continued.isEmpty { record?.blocks?.continued = continued }

@@ -23,5 +23,15 @@ extension Observations {
         return showsDefect || lost(measured) != before || measured.disruptions?.leaders.isEmpty == false
     }
 
+    /// The useful operations per second in this block alone.
+    package func throughput(after previous: Observations?) -> Double {
+        func work(_ own: Measurements) -> Double {
+            own.operations.filter(\.addsToThroughput).reduce(0) { $0 + Double($1.usefulCount) }
+        }
+        let earlier = previous?.carriedOver
+        let seconds = Double(measured.windowNanoseconds &- (earlier?.windowNanoseconds ?? 0)) / 1e9
+        return seconds > 0 ? max(0, work(measured) - (earlier.map(work) ?? 0)) / seconds : 0
+    }
+
     private var carriedOver: Measurements? { measured.plan.subject.hasConnections ? measured : nil }
 }

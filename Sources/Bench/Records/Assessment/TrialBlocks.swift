@@ -16,16 +16,14 @@ struct TrialBlocks {
     /// The operations of each block's least served client, of its second least served, and so on, added up.
     private var completedByRank: [UInt64] = []
 
-    mutating func add(_ block: TrialRecord) {
+    mutating func add(_ block: TrialRecord, throughput: Double) {
         var next = block
         if let sum {
             // One recorder serves all blocks of a trial with servers, so its figures are sums already.
             if !block.plan.subject.hasConnections { next.addOperations(of: sum) }
             next.addSurroundings(of: sum)
         }
-        let seconds = Double(next.windowNanoseconds &- (sum?.windowNanoseconds ?? 0)) / 1e9
-        let work = next.usefulOperations - (sum?.usefulOperations ?? 0)
-        throughputs.append(seconds > 0 ? max(0, work) / seconds : 0)
+        throughputs.append(throughput)
         let before = sum?.completedPerClient ?? next.completedPerClient.map { _ in 0 }
         let ranked = zip(next.completedPerClient, before).map { $0 &- $1 }.sorted()
         completedByRank = completedByRank.isEmpty ? ranked : zip(completedByRank, ranked).map { $0 &+ $1 }

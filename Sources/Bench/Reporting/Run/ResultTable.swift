@@ -18,7 +18,9 @@ struct ResultTable {
         guard let record = rows.first?.records.first else { return "" }
         let names = Set(varying.map(\.name))
         var phrases = Setting.all.filter { !names.contains($0.name) }.compactMap { $0.phrase(of: record) }
-        if rows.allSatisfy({ $0.records.allSatisfy { $0.blocks != nil } }) { phrases.append("measured in turns") }
+        if rows.count > 1, rows.allSatisfy({ $0.records.allSatisfy { $0.blocks != nil } }) {
+            phrases.append("measured in turns")
+        }
         let repetitions = Set(rows.map(\.repetitions.count))
         if let count = repetitions.first, repetitions.count == 1, count > 1 {
             phrases.append("median of \(count) repetitions, with the lowest and the highest")
