@@ -8,6 +8,7 @@ range. Where two programs are compared, they take turns. With three rounds, all 
     floor      raft's and 2pc's latency, against their messages and syncs alone
     check      the time to read a history, against the time to judge it
     processor  the generator's processor time, against redis-benchmark's
+    relay      raft's synced writes under load, against their messages and syncs alone
     etcd       raft against etcd
     server     unreplicated against Redis
     generator  the generator's rate, against redis-benchmark's
@@ -54,6 +55,7 @@ PARTS = {
     "floor": ("lower", ["clang"]),
     "check": ("lower", []),
     "processor": ("lower", REDIS),
+    "relay": ("higher", ["clang"]),
     "etcd": ("higher", ["etcd", "etcdctl", "h2load"]),
     "server": ("higher", REDIS),
     "generator": ("higher", REDIS),
@@ -99,7 +101,7 @@ class Bench:
         for system, kind, load in ("raft", "put", WRITES), ("2pc", "transfer", "--mix transfer --durability synced"):
             multiple = self.trial(f"{system} {load} --clients 1", "floor_multiple_p50")
             yield f"`{system}`'s median {kind}, one client, synced, over its floor", multiple
-        shell(f"clang -O2 -Wall -Werror -pthread -o bare_relay {quoted(HERE / 'bare_relay.c')}")
+        build_relay()
         median = self.trial(f"raft {WRITES} --clients 1", "latency_p50_ns")
         yield (
             "`raft`'s median over that of a bare relay in C, with the same messages and syncs",
@@ -130,6 +132,13 @@ class Bench:
                 "the generator's processor time for a write over that of `redis-benchmark -P 16`",
                 self.over(own, tool),
             )
+
+    def relay(self) -> Iterator[Row]:
+        build_relay()
+        for depth in 256, 1024:
+            own = self.trial(f"raft {WRITES} --clients 16 --in-flight {depth // 16}")
+            other = partial(relay_rate, depth=depth)
+            yield f"`raft` against the bare relay, {depth:,} synced writes in flight", self.over(own, other)
 
     def etcd(self) -> Iterator[Row]:
         for depth in 256, 1024:
@@ -192,6 +201,14 @@ class Bench:
 def ignoring(measure: Callable[[], float]) -> Measure:
     """A measurement in which the build has no part."""
     return lambda _: measure()
+
+
+def build_relay() -> None:
+    shell(f"clang -O2 -Wall -Werror -pthread -o bare_relay {quoted(HERE / 'bare_relay.c')}")
+
+
+def relay_rate(_: str, depth: int) -> float:
+    return float(shell(f"./bare_relay 2 {depth}"))
 
 
 def children_seconds() -> float:
