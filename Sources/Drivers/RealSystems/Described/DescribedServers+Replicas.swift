@@ -9,8 +9,8 @@ extension DescribedServers {
     /// Waits before the load until the replicas follow. A replica that has no data yet can't take over.
     func surveyReplicas(_ control: Control) {
         guard let replicated, let layout else { return }
-        // A node may run only a Sentinel, so the search is short.
-        let search = Patience(nanoseconds: .seconds(5), isCancelled: control.isCancelled)
+        // A node that runs only a Sentinel looks like one whose server starts slowly.
+        let search = Patience(nanoseconds: system.file.startNanoseconds, isCancelled: control.isCancelled)
         while !replicated.findServers(in: layout, control), !search.isOver { Pause.milliseconds(100) }
         let patience = Patience(nanoseconds: system.file.startNanoseconds, isCancelled: control.isCancelled)
         guard let (mark, found) = try? replicateMark(on: replicated, patience, control) else { return }
@@ -70,13 +70,15 @@ extension DescribedServers {
         let lacking = found.keys.sorted().filter {
             found[$0] == false && node(withPort: $0).map(known.killed.contains) != true
         }
-        guard let first = lacking.first else { return nil }
+        guard !lacking.isEmpty else { return nil }
         if let readable = lacking.first(where: { !known.unreadablePorts.contains($0) }) {
             return name(ofPort: readable)
         }
         // A replica that never served a read has only its link to show.
-        let followers = replicated?.countFollowers(beyond: found.keys.filter { found[$0] == true }, control) ?? 0
-        return followers >= lacking.count ? nil : name(ofPort: first)
+        let followers = replicated?.followers(of: found.keys.filter { found[$0] == true }, control) ?? []
+        return lacking.first { !followers.contains($0) }.map {
+            "\(name(ofPort: $0)), which showed none before the load either,"
+        }
     }
 
     private func node(withPort port: UInt16) -> Int? { layout?.ports.firstIndex { $0.contains(port) } }

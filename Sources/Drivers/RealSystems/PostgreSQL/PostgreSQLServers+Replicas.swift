@@ -21,15 +21,8 @@ extension PostgreSQLServers: ReplicatedServers {
         return found
     }
 
-    func countFollowers(beyond ports: [UInt16], _ control: Control) -> Int {
-        let query = """
-            SELECT count(*) - pg_is_in_recovery()::int FROM pg_stat_replication
-            WHERE state = 'streaming' AND replay_lsn IS NOT NULL
-            """
-        let servers = endpoints.indices.filter { ports.contains(endpoints[$0].address.port) }
-        let counts = servers.map { (try? run(query, on: $0, control))?.first.flatMap { Int($0) } ?? -1 }
-        return counts.reduce(0, +)
-    }
+    /// `pg_stat_replication` doesn't say where a standby listens.
+    func followers(of ports: [UInt16], _ control: Control) -> [UInt16] { [] }
 
     func findServers(in layout: Layout, _ control: Control) -> Bool { true }
 }

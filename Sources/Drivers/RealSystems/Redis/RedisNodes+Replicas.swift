@@ -31,14 +31,10 @@ extension RedisNodes: ReplicatedServers {
         }
     }
 
-    func countFollowers(beyond ports: [UInt16], _ control: Control) -> Int {
-        var count = 0
-        for node in ports.compactMap({ dataNodes.value[$0] }) {
-            let facts = (try? facts(["INFO", "replication"], of: node, control)) ?? [:]
-            count += facts.values.count { $0.contains("state=online") }
-            if facts["role"] != "master" { count -= 1 }
-        }
-        return count
+    func followers(of ports: [UInt16], _ control: Control) -> [UInt16] {
+        let nodes = ports.compactMap { dataNodes.value[$0] }
+        let lines = nodes.compactMap { try? facts(["INFO", "replication"], of: $0, control) }.flatMap(\.values)
+        return lines.compactMap { $0.firstMatch(of: /,port=(\d+),state=online/) }.compactMap { UInt16($0.1) }
     }
 
     func findServers(in layout: Layout, _ control: Control) -> Bool {

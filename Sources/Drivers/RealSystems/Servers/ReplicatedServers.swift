@@ -5,8 +5,8 @@ protocol ReplicatedServers: ServerGroup {
 
     /// Whether a read finds that number, for each server that should have it, by its port.
     func read(mark: Int, _ control: Control) -> [UInt16: Bool]
-    /// The number of further replicas that the servers at some ports stream their writes to.
-    func countFollowers(beyond ports: [UInt16], _ control: Control) -> Int
+    /// The ports of the replicas that the servers at some ports stream their writes to, as far as they name them.
+    func followers(of ports: [UInt16], _ control: Control) -> [UInt16]
     /// Looks for servers at the nodes' other ports, if the clients' addresses aren't those of the data.
     ///
     /// - Returns: whether each node's server is known.
