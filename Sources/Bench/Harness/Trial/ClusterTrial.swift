@@ -169,6 +169,7 @@ extension ClusterTrial {
         // A bank's judge must have the opening balances before any transfer.
         if load.turns == 0 {
             load.sendHistory()
+            if readsAtRest, !isForeign { watch.measureOwnCosts() }
             surround(true)
         }
         let before = readsAtRest && turn.windowNanoseconds > 0 && turn.longHoldsNanoseconds == 0 ? status : nil

@@ -18,6 +18,9 @@ final class TrialWatch {
     /// The operations between readings that were taken at rest, and those among them that belong to windows.
     private var operations = (all: UInt64(0), inWindows: UInt64(0))
 
+    /// What one reading costs each member.
+    private var ownCosts: [MemberUsage.Counter: [UInt64]] = [:]
+
     init(_ deployment: any Deployment) { self.deployment = deployment }
 
     // At the start, stops are read before the servers are queried, which takes long if one is stopped.
@@ -28,6 +31,19 @@ final class TrialWatch {
         guard let first = begun.take() else { return }
         let nodes = deployment.usage()
         turns.append((first, Reading(stops: stops(), nodes: nodes)))
+    }
+
+    /// Measures what a reading costs idle nodes, so that the many readings of turns don't count as the load's work.
+    func measureOwnCosts() {
+        let readings = (0..<3).map { _ in deployment.usage() }
+        for counter: MemberUsage.Counter in [
+            .requests, .clientBytes, .allocations, .allocatedBytes, .processorNanoseconds,
+        ] {
+            ownCosts[counter] = readings[0].indices.map { member in
+                let counts = readings.compactMap { $0[member]?.counts[counter] }
+                return zip(counts, counts.dropFirst()).map { $1 - min($0, $1) }.min() ?? 0
+            }
+        }
     }
 
     /// Ends a reading that began at rest, before the turn's ramp-up.
@@ -105,7 +121,9 @@ final class TrialWatch {
             else { return nil }
             sum &+= end - min(start, end)
         }
-        return inWindows(sum)
+        let costs = ownCosts[counter].map { all in members?.map { all[$0] } ?? all } ?? []
+        let readings = costs.reduce(0, +) * UInt64(turns.count)
+        return inWindows(sum - min(sum, readings))
     }
 
     private func counters() -> TrafficCounters {
@@ -143,6 +161,6 @@ final class TrialWatch {
             let earlier = before?.start == after?.start ? before?.events : nil
             for (name, count) in after?.events ?? [:] { sums[name, default: 0] &+= count &- (earlier?[name] ?? 0) }
         }
-        return NamedCount.sorted(sums.filter { $0.value > 0 }.mapValues(inWindows))
+        return NamedCount.sorted(sums.filter { $0.value > 0 })
     }
 }
