@@ -218,6 +218,7 @@ struct RunCommand: ParsableCommand {
         run.live = progress.trial
         run.earlier = earlier
         run.outlastsFailures = true
+        run.failConditions = thresholds
         run.activity = Activity(live.form).set
         run.note = { Terminal.remark("warning: \($0)") }
         let outcome = try run.run(interruption: interruption, progress: progress)

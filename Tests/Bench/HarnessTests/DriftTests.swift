@@ -53,6 +53,7 @@ struct DriftTests {
     @Test("a drift that the machine shares is noise")
     func machine() throws {
         #expect(try marks(speed: { 1 - 0.3 * $0 }, rate: { 1 - 0.3 * $0 }) == [.noisyHost])
+        #expect(try marks(speed: { Int($0 * 10) % 2 == 0 ? 1 : 2 }, rate: { 1 - 0.3 * $0 }) == [.notSteady])
         #expect(try marks(speed: { 1 - 0.1 * $0 }, rate: { 1 - 0.5 * $0 }) == [.notSteady])
     }
 }

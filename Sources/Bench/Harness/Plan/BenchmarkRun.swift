@@ -27,6 +27,8 @@ package struct BenchmarkRun {
     package var hasAudits = true
     /// Whether the other trials are measured after one whose own servers have failed.
     package var outlastsFailures = false
+    /// The conditions of `--fail-if`. A disturbed window that passes them is measured again. If nil, none is.
+    package var failConditions: [Threshold]?
     /// Publishes the progress of the running trial.
     package var live: LiveTrial?
     /// The results of an earlier, interrupted run of this plan. Its complete trials are reused.
@@ -82,6 +84,9 @@ package struct BenchmarkRun {
         let searched = KeptServers(ifSlowerThan: 0)
         var variant: String?
         var remeasuring = Remeasuring()
+        remeasuring.meetsBounds = { record in
+            failConditions?.allSatisfy { $0.judge(record, as: .failIf).hasPassed } ?? false
+        }
         defer { searched.release() }
         var trials = PlanRun<TrialRecord>(
             perform: { trial in

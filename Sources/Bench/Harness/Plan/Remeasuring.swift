@@ -6,6 +6,8 @@ import Records
 ///
 /// A window that shows a failure, an outage or a slowing system is always kept.
 struct Remeasuring {
+    /// Whether a window meets the bounds that the user has set.
+    var meetsBounds: (TrialRecord) -> Bool = { _ in true }
     /// Whether the last trial stayed disturbed, so that another attempt would most likely be in vain.
     private var isHopeless = false
 
@@ -25,16 +27,18 @@ struct Remeasuring {
             seen.notes += notes
             let own = Assessment.record(of: seen)
             record = own
-            guard Self.mayDiscard(own), !seen.showsFailure(after: nil) else { break }
+            guard Self.mayDiscard(own), meetsBounds(own), !seen.showsFailure(after: nil) else { break }
             if own.validity.has(.noisyHost) {
                 if isHopeless { break }
-                notes.append("the machine disturbed a window, so it was measured again")
+                notes.append(
+                    "the machine disturbed a window of \(plan.variant)\(own.tailWords), so it was measured again")
             } else {
                 guard own.wasWarmingUp, planned.warmUpNanoseconds == TrialDefaults.warmUpNanoseconds else { break }
                 plan.warmUpNanoseconds += plan.windowNanoseconds
                 let length = Quantity.describe(nanoseconds: plan.warmUpNanoseconds)
                 notes.append(
-                    "\(plan.variant) was still getting faster, so it was measured again after a warm-up of \(length)")
+                    "\(plan.variant) was still getting faster\(own.tailWords), so it was measured again after a warm-up of \(length)"
+                )
             }
         }
         isHopeless = record?.validity.has(.noisyHost) == true
@@ -53,6 +57,10 @@ struct Remeasuring {
 }
 
 extension TrialRecord {
+    fileprivate var tailWords: String {
+        headline.latency.value(atPercentile: 99).map { " (p99 \(Quantity.describe(nanoseconds: $0)))" } ?? ""
+    }
+
     /// Whether a closed loop's throughput rose.
     fileprivate var wasWarmingUp: Bool { plan.isClosedLoop && steadiness?.change ?? 0 > 0 }
 }

@@ -115,6 +115,14 @@ private struct Course {
             return nil
         }
         let corrected = Course(values: zip(parts, speeds).map { isLatency ? $0 * $1 : $0 / $1 }, isLatency: isLatency)
-        return corrected.steadiness.verdict == .drifting ? nil : fastest / slowest - 1
+        // Speeds that merely scatter would hide a drift too, but they widen the range.
+        guard corrected.steadiness.verdict != .drifting, corrected.range < range else { return nil }
+        return fastest / slowest - 1
+    }
+
+    /// The highest part over the lowest.
+    private var range: Double {
+        let parts = Steadiness.parts(of: values)
+        return (parts.max() ?? 1) / (parts.min() ?? 1)
     }
 }

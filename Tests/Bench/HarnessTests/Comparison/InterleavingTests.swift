@@ -114,6 +114,11 @@ struct InterleavingTests {
         noisy.measured.hostActivity?.throttledNanoseconds = 500_000_000
         var broken = noisy
         broken.history?.verdicts[0].verdict = .violated(Counterexample(summary: "both inside"))
+        var strict = Remeasuring()
+        strict.meetsBounds = { _ in false }
+        var both = [noisy, quiet]
+        let kept = strict.record(of: quiet.measured.plan) { _ in both.removeFirst() }
+        #expect(kept?.validity.has(.noisyHost) == true)
         for windows in [[quiet], [noisy, quiet], [noisy, noisy, noisy], [noisy, broken]] {
             var rest = windows + [quiet]
             var remeasuring = Remeasuring()
