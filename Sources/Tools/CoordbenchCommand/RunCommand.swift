@@ -90,7 +90,7 @@ struct RunCommand: ParsableCommand {
     @Option(
         help: ArgumentHelp(
             "Start the systems again and again until their throughput is this precise, such as 2%. "
-                + "That takes from one to ten times --duration.", valueName: "share"))
+                + "It measures a closed loop without faults, for up to ten times --duration.", valueName: "share"))
     var precision: String?
 
     @Flag(help: "Print all findings and tables below the summary.")
@@ -119,11 +119,11 @@ struct RunCommand: ParsableCommand {
     mutating func validate() throws {
         systems += try maelstrom.takeSystems()
         load.takePasswords(for: systems)
-        if precision != nil, noTurns || histories != nil || resume != nil {
-            throw ValidationError("--precision doesn't go with --no-turns, --histories or --resume.")
+        if precision != nil, noTurns || histories != nil {
+            throw ValidationError("--precision doesn't go with --no-turns or --histories.")
         }
         if resume != nil {
-            guard systems.allSatisfy(RunRequest.isSystemFile), load.isEmpty, output == nil else {
+            guard systems.allSatisfy(RunRequest.isSystemFile), load.isEmpty, output == nil, precision == nil else {
                 throw ValidationError(
                     "--resume takes systems, load and folder from the interrupted run; leave them out.")
             }

@@ -26,13 +26,12 @@ extension Plan {
             throw ScenarioError("precision can't be '\(text)': a percentage from 0.1% to 50% is needed", at: place)
         }
         for (position, trial) in trials.enumerated() {
-            guard !trial.subject.sharesServers, trial.repetition == 1,
-                set(PrecisionGoal(share: percent / 100, mostWindows: 10), at: position)
-            else {
+            if let flag = trial.flagAgainstBlocks {
+                throw ScenarioError("it doesn't go with \(flag); without it, --repetitions 5 gives a ±", at: place)
+            }
+            guard set(PrecisionGoal(share: percent / 100, mostWindows: 10), at: position) else {
                 throw ScenarioError(
-                    "\(trial.variant) can't be measured in blocks. That takes a closed loop of some seconds, without --fault, "
-                        + "--requests, --repetitions, --connect or the simulator; --repetitions 5 by itself also gives a ±",
-                    at: place)
+                    "the window is too short to be divided into blocks; use a longer --duration", at: place)
             }
         }
     }
@@ -56,5 +55,18 @@ extension Plan {
         guard let own = Interleaving([trials[position]], at: position, repetitions: 1, goal: goal) else { return false }
         interleavings.append(own)
         return true
+    }
+}
+
+extension PlannedTrial {
+    /// The flag that rules out more blocks with fresh servers; nil if there is none.
+    fileprivate var flagAgainstBlocks: String? {
+        if subject.sharesServers { return "--connect" }
+        if search != nil { return "--find-max" }
+        if !isClosedLoop { return "--rate or another open loop" }
+        if !faults.isEmpty { return "--fault" }
+        if requests != nil { return "--requests" }
+        if runsInSimulator { return "--runtime simulator" }
+        return repetition > 1 ? "--repetitions" : nil
     }
 }

@@ -134,6 +134,8 @@ struct Figure: Sendable {
 
     /// The words after the figure that give its precision, such as ` ±4 %`; empty if that isn't known.
     func marginText(of row: ResultRow) -> String {
+        // The mean time of a lookup is the inverse of the throughput.
+        if metric == Figure.lookup.metric { return Figure.throughput.marginText(of: row) }
         guard let reading = reading(of: row), reading.certainty == .measured,
             let margin = metric.flatMap(Precision.init)?.margin(around: reading.middle, of: row.repetitions)
         else { return "" }

@@ -20,10 +20,12 @@ struct SingleRun {
 
     var settings: String {
         let more = Setting.all.filter {
-            ["operations", "window", "servers", "round trip"].contains($0.name)
+            ["operations", "servers", "round trip"].contains($0.name) || ($0.name == "window" && record.blocks == nil)
         }
+        let length = Quantity.describe(nanoseconds: record.windowNanoseconds)
+        let blocks = record.blocks.map { ["\(length) in \($0.throughputs.count) blocks"] } ?? []
         let repetitions = row.repetitions.count > 1 ? ["median of \(row.repetitions.count) repetitions"] : []
-        return (RowLabels([row]).settings + more.compactMap { $0.phrase(of: record) } + repetitions).joined(
+        return (RowLabels([row]).settings + more.compactMap { $0.phrase(of: record) } + blocks + repetitions).joined(
             separator: ", ")
     }
 

@@ -30,7 +30,9 @@ enum LiveText {
         let window = moment.trial.windowNanoseconds
         var parts: [Part] = []
         if let progress = moment.progress {
-            if progress.stage == .measuring {
+            if progress.stage == .measuring, progress.elapsedNanoseconds > window {
+                parts.append(Part(text: "\(seconds(progress.elapsedNanoseconds)) s, until it is precise", rank: 4))
+            } else if progress.stage == .measuring {
                 parts.append(Part(text: bar(progress.elapsedNanoseconds, of: window), rank: 4))
                 parts.append(
                     Part(text: "\(seconds(progress.elapsedNanoseconds))/\(seconds(window)) s", rank: 4))
