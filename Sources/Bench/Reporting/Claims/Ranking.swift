@@ -66,6 +66,9 @@ struct Ranking {
     }
 
     private static func lackOfBlocks(in rows: [ResultRow]) -> String {
+        if rows[0].plan.pairing != nil {
+            return "these are the medians of a comparison, and comparison.md has its answer"
+        }
         guard let slow = rows.first(where: { $0.records.contains { $0.blocks?.continued != nil } }) else {
             return "they weren't measured in turns"
         }

@@ -31,6 +31,7 @@ struct RowLabels {
                 return words.isEmpty
                     ? phrases.compactMap { $0[place] }.first ?? names[place] : words.joined(separator: ", ")
             }
+            for place in rows.indices where rows[place].plan.pairing?.arm == .control { texts[place] += " again" }
             if Set(texts).count < rows.count { texts = zip(texts, rows).map { "\($0), trial \($1.plan.number)" } }
             return Dictionary(zip(rows.map(\.plan), texts)) { first, _ in first }
         }

@@ -35,6 +35,8 @@ struct TrialLatency {
             labels.append("not served")
             counts.append(unserved)
         }
+        let isInferred = labels.last == "not served" && row.plan.isClosedLoop
+        let conclusion = isInferred ? "Not served: errors, and what their clients would have sent in that time." : ""
         let total = counts.reduce(0) { $0 + Double($1) }
         let highest = Double(counts.max() ?? 1)
         let rows = zip(labels, counts).map { label, count in
@@ -45,7 +47,8 @@ struct TrialLatency {
         return Board(
             title: "Histogram of the \(Self.noun(of: row.plan))",
             settings: row.plan.subject.hasUsers ? [] : ["as the mean of each batch of 64"],
-            columns: ["share", row.plan.profile.work ?? "operations"], rows: rows, conclusion: "", widestBar: 36)
+            columns: ["share", row.plan.profile.work ?? "operations"], rows: rows, conclusion: conclusion, widestBar: 36
+        )
     }
 
     private static func text(_ nanoseconds: UInt64) -> String { HumanUnits.roundDuration(Double(nanoseconds)) }
