@@ -127,6 +127,9 @@ let package = Package(
             name: "Banking", dependencies: ["ByteCoding", "ProtocolKit", "Verification", "Workload"],
             path: "Sources/Services/Banking", swiftSettings: timed),
         .target(
+            name: "Watching", dependencies: ["ByteCoding", "ProtocolKit", "Verification", "Workload"],
+            path: "Sources/Services/Watching", swiftSettings: timedInRelease),
+        .target(
             name: "Transactional",
             dependencies: ["ByteCoding", "Isolation", "ProtocolKit", "Verification", "Workload"],
             path: "Sources/Services/Transactional", swiftSettings: timed),
@@ -333,7 +336,7 @@ let package = Package(
                 "Banking", "ByteCoding", "CClientLibraries", "CLinux", "CSeccomp", "Deployments", "Health",
                 "InputFiles", "Isolation", "KeySlots", "KeyValue", "LoadGeneration", "Locking", "LoopbackRuntime",
                 "Measurement", "ProtocolKit", "RESP", "RESPServers", "Ranks", "Records", "Redlock", "SystemFiles",
-                "Transactional", "UserText", "Verification", "Workload",
+                "Transactional", "UserText", "Verification", "Watching", "Workload",
             ], path: "Sources/Drivers/RealSystems", swiftSettings: drivers),
         .target(
             name: "Systems",
@@ -480,7 +483,7 @@ let package = Package(
             name: "RealSystemsTests",
             dependencies: [
                 "ByteCoding", "Harness", "InputFiles", "KeyValue", "LoopbackRuntime", "ProtocolKit", "RealSystems",
-                "SystemFiles", "Transactional", "Workload",
+                "SystemFiles", "Transactional", "Watching", "Workload",
             ], path: "Tests/Drivers/RealSystemsTests", swiftSettings: tests),
         .testTarget(
             name: "FuzzTargetsTests",

@@ -2,7 +2,7 @@ import ByteCoding
 import ProtocolKit
 import Testing
 
-@testable import RealSystems
+@testable import Watching
 
 @Suite("The judge of watches")
 struct WatchJudgeTests {

@@ -1,3 +1,4 @@
+import Watching
 import Deployments
 import Health
 import LoopbackRuntime

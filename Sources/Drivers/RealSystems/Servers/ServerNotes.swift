@@ -1,3 +1,4 @@
+import Watching
 import Synchronization
 
 /// The findings of servers or drivers during a trial, for its record.

@@ -1,3 +1,4 @@
+import Watching
 import Measurement
 import ProtocolKit
 import Synchronization

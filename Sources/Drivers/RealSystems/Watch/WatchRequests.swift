@@ -1,23 +1,5 @@
+import Watching
 import ByteCoding
-
-/// A state of a key that a watcher has learnt.
-struct WatchDelivery {
-    /// How the watcher has learnt it.
-    enum Source {
-        /// The server has told the watcher of a change.
-        case event
-        /// The watcher has read the key, because its watch couldn't go on from its revision.
-        case read
-        /// The watcher has read the key while its watch was set, and the server hadn't told it of a change.
-        case probe
-    }
-
-    let source: Source
-    let revision: UInt64
-    let value: Bytes
-    /// The change that the server reported in place of a write of the key, such as `a deletion`; nil for a write.
-    var otherChange: String?
-}
 
 /// The requests of a client that writes or watches keys, on one connection.
 protocol WatchRequests {

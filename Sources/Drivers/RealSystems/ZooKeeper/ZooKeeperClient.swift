@@ -1,3 +1,4 @@
+import Watching
 import ByteCoding
 import KeyValue
 import ProtocolKit

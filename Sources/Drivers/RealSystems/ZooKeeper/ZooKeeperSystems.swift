@@ -1,3 +1,4 @@
+import Watching
 import KeyValue
 import Locking
 import LoopbackRuntime

@@ -5,7 +5,7 @@ import Verification
 ///
 /// Either may be the first news of a change. The judge forgets a change once it is acknowledged and all watchers have
 /// passed it.
-struct WatchJudge: Sendable {
+package struct WatchJudge: Sendable {
     private struct Write {
         let key: Int
         let value: WatchedValue
@@ -41,17 +41,17 @@ struct WatchJudge: Sendable {
     /// The evidence: events of writes that could have overtaken another.
     private var overlapping = 0
 
-    init(watchers: Int, promise: WatchPromise) { (self.watchers, self.promise) = (watchers, promise) }
+    package init(watchers: Int, promise: WatchPromise) { (self.watchers, self.promise) = (watchers, promise) }
 
     /// The number of writes that the judge remembers.
-    var heldCount: Int { writes.count }
+    package var heldCount: Int { writes.count }
 
     // MARK: The load's news
 
     /// Returns the value for a new write.
     ///
     /// - Parameter overlaps: whether an earlier write of the key hasn't reached all watchers.
-    mutating func send(to key: Int, bytes: Int, overlaps: Bool) -> WatchedValue {
+    package mutating func send(to key: Int, bytes: Int, overlaps: Bool) -> WatchedValue {
         sent += 1
         let value = WatchedValue(number: sent, count: bytes)
         writes[sent] = Write(key: key, value: value, overlaps: overlaps)
@@ -59,7 +59,7 @@ struct WatchJudge: Sendable {
         return value
     }
 
-    mutating func acknowledge(_ value: WatchedValue, at revision: UInt64) {
+    package mutating func acknowledge(_ value: WatchedValue, at revision: UInt64) {
         guard let write = writes[value.number], var key = keys.removeValue(forKey: write.key) else { return }
         acknowledged += 1
         key.latestAcknowledged = max(key.latestAcknowledged, revision)
@@ -69,11 +69,11 @@ struct WatchJudge: Sendable {
     }
 
     /// Notes that all watchers of a key are to be told of the changes after a revision.
-    mutating func watch(_ key: Int, after revision: UInt64) {
+    package mutating func watch(_ key: Int, after revision: UInt64) {
         keys[key]?.watchers = Array(repeating: Watcher(seen: revision, since: revision), count: watchers)
     }
 
-    mutating func judge(_ delivery: WatchDelivery, of name: Int, to number: Int) {
+    package mutating func judge(_ delivery: WatchDelivery, of name: Int, to number: Int) {
         guard var key = keys.removeValue(forKey: name) else { return }
         defer { keys[name] = key }
         deliveries += 1
@@ -150,7 +150,7 @@ struct WatchJudge: Sendable {
     // MARK: Verdicts
 
     /// `ordered` and, if it is promised, `complete`.
-    var properties: [JudgedProperty] {
+    package var properties: [JudgedProperty] {
         let untested =
             deliveries == 0
             ? "no watcher was told of a change" : "no watcher was told of a change while another was under way"
