@@ -33,4 +33,20 @@ struct ConsulScriptTests {
     func answers(exchange: Exchange) throws {
         try exchange.check(ConsulSystem.self) { ConsulServers([$0], $1, token: nil) }
     }
+
+    @Test(
+        "a lock is asked for only when its holder has gone",
+        arguments: [(answer(200, "true"), "answered"), (answer(200, "?"), "unknown")])
+    func lock(last: ScriptedServer.Step, expected: String) throws {
+        let steps: [ScriptedServer.Step] = [
+            .expect("PUT /v1/session/create "), .expect("}"), Self.answer(200, #"{"ID":"ab"}"#),
+            .expect("lock/1 "), Self.answer(200, #"[{"Session":"cd"}]"#, fields: "X-Consul-Index: 7\r\n"),
+            .expect("lock/1?index=7 "), Self.answer(200, "[{}]", fields: "X-Consul-Index: 8\r\n"),
+            .expect("lock/1?acquire=ab "), last,
+        ]
+        let result = try ConsulLockSystem.perform(
+            .acquire(lock: 1, owner: 0, leaseMilliseconds: 600_000), against: steps
+        ) { ConsulServers([$0], $1, token: nil) }
+        #expect(ending(of: result) == expected)
+    }
 }

@@ -37,23 +37,39 @@ struct Exchange: Sendable, CustomTestStringConvertible {
         _: System.Type, after handshake: [ScriptedServer.Step] = [],
         servers makeServers: (Endpoint, PlannedTrial) -> System.Program.Servers
     ) throws where System.ProvidedService == KeyValueService {
-        let system = try System(VariantOptions(), for: System.descriptor)
-        try system.requireLibraries()
-        let scenario = try Scenario(flags: [(.systems, [System.descriptor.name])])
-        var plan = try Plan([scenario], catalogue: SystemCatalogue([CatalogueEntry(OutsideEntry(System.self))])).trials[
-            0]
-        plan.workload.keyPrefix = "t"
-        let server = try ScriptedServer(handshake + steps)
-        let servers = makeServers(Endpoint(address: server.address, host: server.address.host), plan)
-        let control = try Control(names: ["the script"]) { false }
-        let result = control.askEach([0], within: .seconds(30)) { (_, seat, call: Call<KeyValueResponse>) in
-            let settings = DriverSettings(loop: seat.hub.loop, addresses: [server.address])
-            system.makeClients([seat], of: servers, settings)[0](command, call)
-        }[0]
-        switch result {
+        switch try System.perform(command, against: handshake + steps, servers: makeServers) {
         case .success(let response): #expect(outcome == .answered(response))
         case .failure(let failure): #expect(outcome == (failure.isUnknown ? .unknown : .notDone), "\(failure.text)")
         }
-        #expect(server.unmetExpectations == 0)
     }
+}
+
+extension RealSystem {
+    /// Sends one operation through a client, which must meet all expectations of the script.
+    static func perform(
+        _ operation: ProvidedService.Operation, against steps: [ScriptedServer.Step],
+        servers makeServers: (Endpoint, PlannedTrial) -> Program.Servers
+    ) throws -> Result<ProvidedService.Result, Failure> {
+        let system = try Self(VariantOptions(), for: descriptor)
+        try system.requireLibraries()
+        let scenario = try Scenario(flags: [(.systems, [descriptor.name])])
+        let catalogue = SystemCatalogue([CatalogueEntry(OutsideEntry(Self.self))])
+        var plan = try Plan([scenario], catalogue: catalogue).trials[0]
+        plan.workload.keyPrefix = "t"
+        let server = try ScriptedServer(steps)
+        let servers = makeServers(Endpoint(address: server.address, host: server.address.host), plan)
+        let control = try Control(names: ["the script"]) { false }
+        let results = control.askEach([0], within: .seconds(30)) { (_, seat, call: Call<ProvidedService.Result>) in
+            let settings = DriverSettings(loop: seat.hub.loop, addresses: [server.address])
+            system.makeClients([seat], of: servers, settings)[0](operation, call)
+        }
+        #expect(server.unmetExpectations == 0)
+        return results[0]
+    }
+}
+
+/// An outcome in a word, as a history records it.
+func ending<Answer>(of result: Result<Answer, Failure>) -> String {
+    guard case .failure(let failure) = result else { return "answered" }
+    return failure.isUnknown ? "unknown" : "not done"
 }

@@ -2,6 +2,7 @@ import KeyValue
 import Testing
 
 @testable import RealSystems
+@testable import Transactional
 
 @Suite("The driver of PostgreSQL on scripted bytes")
 struct PostgreSQLScriptTests {
@@ -29,9 +30,13 @@ struct PostgreSQLScriptTests {
     }
 
     private static let ready = message("Z", [UInt8(ascii: "I")])
-    private static let handshake: [ScriptedServer.Step] = [
-        .expect("user\0"), .send(message("R", Int32(0).wire) + ready), .expect("PREPARE swap"), .send(done("PREPARE")),
-    ]
+
+    private static func handshake(preparing last: String) -> [ScriptedServer.Step] {
+        [
+            .expect("user\0"), .send(message("R", Int32(0).wire) + ready), .expect("PREPARE \(last)"),
+            .send(done("PREPARE")),
+        ]
+    }
 
     private static let exchanges = [
         Exchange("a value", Exchange.get, call("get") + [rows(["old"])], .answered(.value("old"))),
@@ -46,12 +51,42 @@ struct PostgreSQLScriptTests {
 
     @Test("an answer has its meaning, and a doubtful one leaves the outcome unknown", arguments: exchanges)
     func answers(exchange: Exchange) throws {
-        try exchange.check(PostgreSQLSystem.self, after: Self.handshake) { endpoint, plan in
-            let parameters = [
-                "host": endpoint.host, "port": "\(endpoint.address.port)", "user": "test", "sslmode": "disable",
-                "gssencmode": "disable",
-            ]
-            return PostgreSQLServers([endpoint], [parameters], plan, schema: .rows)
+        try exchange.check(PostgreSQLSystem.self, after: Self.handshake(preparing: "swap")) {
+            PostgreSQLServers([$0], [Self.parameters(of: $0)], $1, schema: .rows)
         }
+    }
+
+    private static func parameters(of endpoint: Endpoint) -> [String: String] {
+        [
+            "host": endpoint.host, "port": "\(endpoint.address.port)", "user": "test", "sslmode": "disable",
+            "gssencmode": "disable",
+        ]
+    }
+
+    @Test("a lock is granted only by an answer", arguments: [(rows([""]), "answered"), (.close, "unknown")])
+    func lock(answer: ScriptedServer.Step, expected: String) throws {
+        let steps = Self.handshake(preparing: "give") + [.expect("\0take\0"), .expect(Self.message("S")), answer]
+        let result = try PostgreSQLLockSystem.perform(
+            .acquire(lock: 1, owner: 0, leaseMilliseconds: 1_000), against: steps
+        ) {
+            PostgreSQLServers([$0], [Self.parameters(of: $0)], $1, schema: .locks)
+        }
+        #expect(ending(of: result) == expected)
+    }
+
+    @Test(
+        "a transaction may have committed if the answer to COMMIT is lost",
+        arguments: [
+            (ScriptedServer.Step.send(done("COMMIT")), "answered"), (.close, "unknown"), (error("57P01"), "unknown"),
+        ])
+    func commit(answer: ScriptedServer.Step, expected: String) throws {
+        let write: [ScriptedServer.Step] = [
+            .expect("EXECUTE put1"), .send(Self.done("INSERT 0 1")), .expect("COMMIT"), answer,
+        ]
+        let plan = TransactionPlan(kind: .ycsb, steps: [.init(action: .write, key: 1)])
+        let result = try PostgreSQLTransactionSystem.perform(plan, against: Self.handshake(preparing: "put2") + write) {
+            PostgreSQLServers([$0], [Self.parameters(of: $0)], $1, schema: .lists)
+        }
+        #expect(ending(of: result) == expected)
     }
 }
