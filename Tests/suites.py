@@ -15,6 +15,7 @@ import signal
 import subprocess
 import sys
 import time
+from collections import Counter
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -140,6 +141,10 @@ def report(suites: list[Suite]) -> bool:
     print("\nThe slowest suites:")
     for suite in sorted(suites, key=lambda suite: -suite.seconds)[:10]:
         print(times(suite))
+    # Only the long sweeps are skipped without a reason.
+    skips = Counter(reason for suite in suites for reason in re.findall(r'(?m)^➜ .* skipped: "(.*)"$', suite.output))
+    for reason, count in skips.most_common():
+        print(f"skipped {count}: {reason}")
     failed = [suite for suite in suites if not suite.has_passed]
     for suite in failed:
         lines = [line for line in suite.output.splitlines() if not line.startswith(("◇", "✔", "➜"))]

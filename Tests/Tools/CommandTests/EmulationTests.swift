@@ -100,7 +100,7 @@ struct EmulationTests {
             "lock-server --runtime \(runtime) --clients 3 --key-count 1 --hold 20ms --lease 200ms --warm-up 100ms "
             + "--fault 'every 600ms pause c0 for 500ms'"
         let run = try await RealRun.showing(line, seconds: 5) { $0.extra("lock_overlaps") ?? 0 > 0 }
-        #expect(!run.records[0].verdict.isViolated)
+        #expect(run.records[0].verdict.isCorrect, "\(run.records[0].verdict)")
     }
 
     @Test(
@@ -112,7 +112,7 @@ struct EmulationTests {
             + "--warm-up 100ms --fault '100ms pause holder; 600ms resume holder'"
         let run = try await RealRun.showing(line, seconds: 5) { $0.faults.allSatisfy { $0.failure == nil } }
         let record = run.records[0]
-        #expect(record.extra("lock_overlaps") ?? 0 > 0 && !record.verdict.isViolated)
+        #expect(record.extra("lock_overlaps") ?? 0 > 0 && record.verdict.isCorrect, "\(record.verdict)")
         #expect(record.faults[0].fault.hasPrefix("pause c"))
     }
 

@@ -40,7 +40,7 @@ struct SimulatedCatalogueTests {
             options.seed = 342
             return try Simulation(setting.system, options: options).run().outcome
         }
-        #expect(!outcome.isViolated, "\(outcome)")
+        #expect(outcome == .passed, "\(outcome)")
     }
 
     @Test(

@@ -53,6 +53,11 @@ struct SlowSurroundingsTests {
             let hasLog = durability != .memory && entry.system.usesDisk
             let unexplained = summary.unknown.filter { !"\($0.outcome)".contains("stays down") }
             #expect(unexplained.isEmpty || !hasLog, "\(durability): \(unexplained.map(\.outcome))")
+            for run in summary.unknown {
+                // A participant that has forgotten its accounts can't finish a compensation.
+                let isParked = durability == .memory && "\(run.outcome)".contains("compensated: ")
+                #expect(isParked || "\(run.outcome)".contains("outside the system's fault model"), "\(run.outcome)")
+            }
             for failure in summary.failures {
                 #expect("\(failure.outcome)".contains("outside the system's fault model"), "\(durability)")
                 #expect(durability == .memory || failure.breach?.contains("stays down") == true, "\(failure.outcome)")

@@ -14,10 +14,12 @@ private struct RankRun {
     static let hasHosts: Bool = {
         let process = try? Process.run(URL(fileURLWithPath: script), arguments: ["1", "true"])
         process?.waitUntilExit()
-        if process?.terminationStatus != 0 {
+        // Any other failure is a defect of the script, which the tests must meet.
+        let isUnavailable = process?.terminationStatus == 69
+        if isUnavailable {
             print("note: without namespaces, distributed runs are tested on local ranks")
         }
-        return process?.terminationStatus == 0
+        return !isUnavailable
     }()
 
     let result: Command.Result
@@ -111,7 +113,8 @@ struct DistributedTests {
     }
 
     @Test(
-        "a stale read that no single host can see is caught", .enabled(if: RankRun.hasHosts),
+        "a stale read that no single host can see is caught",
+        .enabled(if: RankRun.hasHosts, "it needs network namespaces"),
         arguments: ["honest", "stale"])
     func staleReads(flaw: String) async throws {
         let run = try await RankRun(
