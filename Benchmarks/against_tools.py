@@ -23,6 +23,20 @@ from pathlib import Path
 
 SECONDS = 2
 VALUE = "x" * 256
+# The load's values differ at both ends. Consul and PostgreSQL have less to do if a write changes nothing.
+VALUES = [f"{number:x}{VALUE[2:]}{number:x}" for number in range(16)]
+WRK_PUTS = f"""
+local requests, count = {{}}, 0
+function init()
+  for place, value in ipairs({{{", ".join(map(repr, VALUES))}}}) do
+    requests[place] = wrk.format("PUT", nil, nil, value)
+  end
+end
+function request()
+  count = count + 1
+  return requests[count % #requests + 1]
+end
+"""
 # As long as the load's own keys.
 KEY = "coordbench:12345678:k0"
 # The messages of etcd's get and put.
@@ -105,7 +119,7 @@ def consul(servers: contextlib.ExitStack) -> list[Case]:
     flags = f"-bind 127.0.0.1 -log-level warn -hcl 'disable_update_check=true ports {{{ports}}}'"
     ready = f"consul kv put -http-addr 127.0.0.1:{port} {KEY} {VALUE}"
     servers.enter_context(server(f"consul agent -server -bootstrap -data-dir consul {flags}", ready))
-    Path("put.lua").write_text(f'wrk.method = "PUT"\nwrk.body = "{VALUE}"\n')
+    Path("put.lua").write_text(WRK_PUTS)
 
     def wrk(options: str, query: str) -> Callable[[int], Figures]:
         return lambda clients: figures(
@@ -136,9 +150,15 @@ def postgresql(servers: contextlib.ExitStack) -> list[Case]:
     servers.enter_context(server(command, f'psql {url} -c "{table}; {rows}"'))
 
     def pgbench(name: str, statement: str) -> Callable[[int], Figures]:
-        Path(name).write_text(f"\\set key 1000000000000000000 + random(0, 999)\n{statement}\n")
+        scripts = ""
+        for place, value in enumerate(VALUES):
+            own = statement.replace(":value", f":value{place}")
+            Path(f"{name}{place}").write_text(f"\\set key 1000000000000000000 + random(0, 999)\n{own}\n")
+            scripts += f" -D value{place}={value} -f {name}{place}"
+            if own == statement:
+                break
         return lambda clients: figures(
-            shell(f"pgbench -n -M prepared -c {clients} -T {SECONDS} -D value={VALUE} -f {name} {url}"),
+            shell(f"pgbench -n -M prepared -c {clients} -T {SECONDS} {scripts} {url}"),
             r"tps = ([\d.]+)",
             r"latency average = ([\d.]+) (\w+)",
             r"failed transactions: [1-9]",
