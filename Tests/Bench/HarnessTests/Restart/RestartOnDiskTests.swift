@@ -42,8 +42,11 @@ private struct DiskRun: SystemRegistry {
         // A sloppy quorum asks stand-ins when replicas are slow. They answer null for a key that is safe on disk.
         if System.descriptor.options.contains(where: { $0.name == "hints" }) {
             options.values.append(("hints", "off"))
-            // Each attempt that times out leaves another copy of the largest value to be written and compared.
-            options.values.append(("timeout-ms", "30000"))
+        }
+        // A quorum's requests are repeated after a part of its timeout. If the largest value takes longer than that,
+        // its copies pile up, and no attempt ever ends in time.
+        if let usual = System.descriptor.options.first(where: { $0.name == "timeout-ms" }) {
+            options.values.append((usual.name, usual.help.contains("quorum") ? "60000" : "1500"))
         }
         do {
             findings = try run(try System(options: options, mutation: nil))
