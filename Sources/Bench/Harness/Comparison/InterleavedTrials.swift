@@ -12,6 +12,8 @@ struct InterleavedTrials {
     var outlastsFailures = false
     /// Nil to end after the planned blocks.
     var goal: PrecisionGoal?
+    /// Whether the figures are held against thresholds. Any block may be the one that fails them, so all are kept.
+    var hasThresholds = true
     /// A trial, and what its blocks have given so far.
     private struct Entrant {
         let plan: PlannedTrial
@@ -80,7 +82,8 @@ struct InterleavedTrials {
                 return rest.oneByOne(after: outcome)
             }
             if !isCutShort, discarded < max(1, max(blocks, kept) / 4),
-                Self.isWorthRepeating(parts.map { $0?.seen }, after: rest.entrants.map(\.seen.last))
+                Self.isWorthRepeating(
+                    parts.map { $0?.seen }, after: rest.entrants.map(\.seen.last), hasThresholds: hasThresholds)
             {
                 discarded += 1
                 continue
@@ -147,7 +150,10 @@ struct InterleavedTrials {
     }
 
     /// Whether the machine disturbed a block, and the block shows no failure that discarding it would hide.
-    static func isWorthRepeating(_ parts: [Observations?], after previous: [Observations?]) -> Bool {
+    static func isWorthRepeating(_ parts: [Observations?], after previous: [Observations?], hasThresholds: Bool = false)
+        -> Bool
+    {
+        guard !hasThresholds else { return false }
         let isDisturbed = zip(parts, previous).contains { $0?.isDisturbed(after: $1) == true }
         return isDisturbed && !zip(parts, previous).contains { $0?.showsFailure(after: $1) == true }
     }

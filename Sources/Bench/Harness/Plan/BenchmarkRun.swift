@@ -114,6 +114,7 @@ package struct BenchmarkRun {
             let rest = all.filter { trial in !done.contains { $0.plan == trial } }
             var interleaved = InterleavedTrials(rest, blocks: interleaving.blocks, on: scheduler)
             interleaved.goal = interleaving.goal
+            interleaved.hasThresholds = failConditions?.isEmpty != true
             interleaved.outlastsFailures = goesOn
             let outcome = interleaved.run()
             return (all.map { trial in (done + outcome.records).first { $0.plan == trial } }, outcome.failures)

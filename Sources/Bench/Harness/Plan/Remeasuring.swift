@@ -49,7 +49,7 @@ struct Remeasuring {
         let plan = record.plan
         // Running servers get no more load than the user has asked for.
         guard plan.canRest, plan.search == nil, !plan.runsInSimulator, !plan.subject.sharesServers,
-            plan.windowNanoseconds <= longestWindowNanoseconds, record.unplannedOutages.isEmpty
+            plan.windowNanoseconds <= longestWindowNanoseconds
         else { return false }
         let passing: [Validity.Reason] = [.noisyHost, .generatorLimited] + (record.wasWarmingUp ? [.notSteady] : [])
         return record.verdict.isCorrect && record.validity.refusals.allSatisfy(passing.contains)

@@ -16,11 +16,12 @@ extension Observations {
             || (record.incidents ?? []).contains { $0.end != nil }
     }
 
-    /// Whether the block shows a defect, a failed operation or a change of leader.
+    /// Whether the block shows a defect, a failed operation, an outage or a change of leader.
     package func showsFailure(after previous: Observations?) -> Bool {
         func lost(_ own: Measurements) -> UInt64 { own.arrivals.offered &- own.arrivals.completed }
         let before = previous?.carriedOver.map(lost) ?? 0
         return showsDefect || lost(measured) != before || measured.disruptions?.leaders.isEmpty == false
+            || !Assessment.facts(in: self).unplannedOutages.isEmpty
     }
 
     /// The useful operations per second in this block alone.

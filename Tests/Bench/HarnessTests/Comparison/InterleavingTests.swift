@@ -190,7 +190,13 @@ struct InterleavingTests {
         lost.measured.incidents = [IncidentRecord(node: 0, end: "it crashed")]
         #expect(!InterleavedTrials.isWorthRepeating([quiet, quiet], after: [nil, nil]))
         #expect(InterleavedTrials.isWorthRepeating([stopped, quiet], after: [nil, nil]))
-        for bad in [failing, lost, try Self.block([10, 10], .violated(Counterexample(summary: "both inside")))] {
+        #expect(!InterleavedTrials.isWorthRepeating([stopped, quiet], after: [nil, nil], hasThresholds: true))
+        var silent = quiet
+        silent.measured.disruptions = DisruptionRecord(
+            outages: [OutageRecord(0..<900_000_000, hasFailures: true)], partialOutages: [], leaders: [], inDoubt: 0)
+        for bad in [
+            failing, lost, silent, try Self.block([10, 10], .violated(Counterexample(summary: "both inside"))),
+        ] {
             #expect(!InterleavedTrials.isWorthRepeating([stopped, bad], after: [nil, nil]))
         }
     }
