@@ -71,6 +71,14 @@ public struct HostActivity: Sendable, Codable, Equatable {
         }
     }
 
+    /// Replaces each time with a part of it.
+    package mutating func scale(by part: (UInt64) -> UInt64) {
+        totalNanoseconds = part(totalNanoseconds)
+        idleNanoseconds = part(idleNanoseconds)
+        stealNanoseconds = part(stealNanoseconds)
+        for counter in Self.optionalCounters { self[keyPath: counter] = self[keyPath: counter].map(part) }
+    }
+
     /// The share of all processor time that was stolen, 0...1.
     public var stealShare: Double {
         totalNanoseconds == 0 ? 0 : Double(stealNanoseconds) / Double(totalNanoseconds)

@@ -19,6 +19,22 @@ struct ProcessUse: Sendable, Codable {
     var stoppedNanoseconds: UInt64?
 
     var loopNanoseconds: UInt64 { loops.reduce(0, &+) }
+
+    /// Replaces each amount that adds up with a part of it.
+    mutating func scale(by part: (UInt64) -> UInt64) {
+        elapsedNanoseconds = part(elapsedNanoseconds)
+        loops = loops.map(part)
+        messengerNanoseconds = part(messengerNanoseconds)
+        activity?.scale(by: part)
+        let amounts: [WritableKeyPath<ProcessCost, UInt64?>] = [
+            \.processorNanoseconds, \.userNanoseconds, \.systemNanoseconds, \.voluntarySwitches, \.involuntarySwitches,
+            \.allocations, \.allocatedBytes,
+        ]
+        for amount in amounts {
+            let whole = own?[keyPath: amount]
+            own?[keyPath: amount] = whole.map(part)
+        }
+    }
 }
 
 /// Samples this process and its machine at the start and end of each window.

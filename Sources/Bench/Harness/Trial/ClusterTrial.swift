@@ -16,7 +16,7 @@ final class ClusterTrial {
     let environment: TrialEnvironment
     /// Whether the servers aren't nodes that the trial starts of one of our algorithms.
     let isForeign: Bool
-    /// Whether the servers' usage is read between turns. A reading delays all operations in flight, which are over 1 % of
+    /// Whether the usage is read between turns. A reading delays all operations in flight, which are over 1 % of
     /// those of a short turn.
     var readsAtRest = false
     private var seen: Observations
@@ -173,20 +173,30 @@ extension ClusterTrial {
             surround(true)
         }
         let before = readsAtRest && turn.windowNanoseconds > 0 && turn.longHoldsNanoseconds == 0 ? status : nil
-        if before != nil { watch.begin() }
-        let windowStart = load.begin(turn)
-        if turn.windowNanoseconds > 0 {
+        if before != nil {
+            watch.begin()
             load.tell(.mark(isStart: true))
-            if before == nil { watch.begin() }
+        }
+        let windowStart = load.begin(turn)
+        if before == nil, turn.windowNanoseconds > 0 {
+            load.tell(.mark(isStart: true))
+            watch.begin()
         }
         if !plan.faults.isEmpty { injectFaults(from: windowStart()) }
         _ = load.waitForWindowEnd()
         windowEnd = MonotonicClock.now()
-        load.tell(.mark(isStart: false))
-        if before == nil { watch.end() }
+        if before == nil {
+            load.tell(.mark(isStart: false))
+            watch.end()
+        }
         load.endTurn()
+        if before != nil { load.tell(.mark(isStart: false)) }
         status = load.status()
-        if let before { watch.end(from: before, to: status) }
+        if let before {
+            watch.end(
+                from: before, to: status,
+                windowNanoseconds: status.windowNanoseconds - min(measuredNanoseconds, status.windowNanoseconds))
+        }
         noteLeaders()
         try check(after: status)
         return status.windowNanoseconds > 0
@@ -246,7 +256,7 @@ extension ClusterTrial {
     /// Reads the final state and judges; nothing more can be measured.
     func finish() -> Observations {
         // A launcher that ends the job leaves little time, so the figures are fetched first.
-        let reports = load.ask(.figures, parts: load.parts.count).map { $0?.report }
+        let reports = load.ask(.figures, parts: load.parts.count).map { $0?.report.map(watch.inWindows) }
         surround(false)
         data.watch?.endLooking()
         if let danger = data.watch?.danger { seen.notes.append(danger) }

@@ -18,6 +18,10 @@ final class TrialWatch {
     /// The operations between readings that were taken at rest, and those among them that belong to windows.
     private var operations = (all: UInt64(0), inWindows: UInt64(0))
 
+    /// The length of the windows between those readings.
+    private var windowNanoseconds: UInt64 = 0
+    private var turnsAtRest = 0
+
     /// What one reading costs each member.
     private var ownCosts: [MemberUsage.Counter: [UInt64]] = [:]
 
@@ -47,7 +51,9 @@ final class TrialWatch {
     }
 
     /// Ends a reading that began at rest, before the turn's ramp-up.
-    func end(from before: LoadStatus, to after: LoadStatus) {
+    func end(from before: LoadStatus, to after: LoadStatus, windowNanoseconds: UInt64) {
+        self.windowNanoseconds += windowNanoseconds
+        turnsAtRest += 1
         end()
         operations.all += after.begun - min(before.begun, after.begun)
         operations.inWindows += after.offered - min(before.offered, after.offered)
@@ -58,6 +64,18 @@ final class TrialWatch {
         guard operations.inWindows < operations.all else { return amount }
         return UInt64((Double(amount) * Double(operations.inWindows) / Double(operations.all)).rounded(.up))
     }
+
+    /// A generator's report without what the ramp-ups have used.
+    func inWindows(_ report: LoadReport) -> LoadReport {
+        guard windowNanoseconds > 0 else { return report }
+        var own = report
+        own.use.scale(by: inWindows)
+        // The rests at the edges of turns must not make a saturated generator look idle.
+        if isAlwaysAtRest { own.use.elapsedNanoseconds = min(own.use.elapsedNanoseconds, windowNanoseconds) }
+        return own
+    }
+
+    private var isAlwaysAtRest: Bool { turnsAtRest == turns.count }
 
     private func stops() -> [Int: UInt64] {
         deployment.incidents().reduce(into: [:]) { $0[$1.node, default: 0] += $1.stoppedNanoseconds }
