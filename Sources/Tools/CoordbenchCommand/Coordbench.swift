@@ -87,7 +87,7 @@ public nonisolated func runCoordbench(_ systems: SystemCatalogue) -> Never {
         try Launch.takePart(in: CommandLine.arguments.dropFirst().first)
         try refuseStrayLogin(in: Array(CommandLine.arguments.dropFirst()))
         try refuseUnknownCommand(CommandLine.arguments.dropFirst().first)
-        var command = try Coordbench.parseAsRoot(joiningNegativeNumbers(in: Array(CommandLine.arguments.dropFirst())))
+        var command = try parse(joiningNegativeNumbers(in: Array(CommandLine.arguments.dropFirst())))
         try command.run()
         exit(ExitStatus.done.rawValue)
     } catch let ended as EndedWith {
@@ -98,6 +98,16 @@ public nonisolated func runCoordbench(_ systems: SystemCatalogue) -> Never {
         Terminal.note("Error: \(status == .usage ? Credentials.hidden(in: "\(error)") : "\(error)")")
         exit(Launch.status(for: status).rawValue)
     }
+}
+
+/// A run starts many nodes, so their arguments are read without the tree of all commands. Help and errors need that.
+private nonisolated func parse(_ arguments: [String]) throws -> any ParsableCommand {
+    if arguments.first == NodeCommand.configuration.commandName,
+        let node = try? NodeCommand.parse(Array(arguments.dropFirst()))
+    {
+        return node
+    }
+    return try Coordbench.parseAsRoot(arguments)
 }
 
 /// Rewrites `--rate -5` as `--rate=-5`.

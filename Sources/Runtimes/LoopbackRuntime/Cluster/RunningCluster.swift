@@ -139,7 +139,8 @@ extension RunningCluster {
                 }
             }
             if let leader, areLinked { return NodeID(UInt32(leader)) }
-            Pause.milliseconds(5)
+            // An answer costs about a millisecond, which the nodes need for their own start.
+            Pause.milliseconds(20)
         }
         throw .nodeFailed(node: 0, reason: "the cluster wasn't ready in time: \(last)")
     }
