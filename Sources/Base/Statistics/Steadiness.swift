@@ -11,13 +11,14 @@ public struct Steadiness: Sendable, Codable, Equatable {
     public let verdict: Verdict
     /// The second half's mean over the first's; nil if too short.
     public let halvesRatio: Double?
-    /// The drift over the whole window by Theil and Sen's slope, as a share of the median, or the size of a step;
-    /// nil if too short.
+    /// The drift over the whole window by Theil and Sen's slope, as a share of the median; nil if too short.
     public let relativeDrift: Double?
     /// The Mann–Kendall test's two-sided p-value for "no trend"; nil if too short.
     public let trendPValue: Double?
     /// The verdict in a sentence with its numbers.
     public let reason: String
+    /// The size of a step, as a share, if one decided the verdict.
+    private(set) var step: Double?
 
     /// Whether the verdict is `steady`.
     public var isSteady: Bool { verdict == .steady }
@@ -26,7 +27,7 @@ public struct Steadiness: Sendable, Codable, Equatable {
     public static let fewestIntervals = 8
 
     /// The size of the trend or step that decided, as a share; 0 if none did.
-    package var change: Double { verdict == .drifting ? relativeDrift ?? -1 : 0 }
+    package var change: Double { verdict == .drifting ? step ?? relativeDrift ?? -1 : 0 }
 
     /// Judges the throughputs of a window's intervals, in order.
     ///
@@ -49,22 +50,23 @@ public struct Steadiness: Sendable, Codable, Equatable {
         let trend = MannKendall(series)
         let drift = trend.slope * Double(series.count - 1) / middle
         let halves = Step(in: series, at: series.count / 2).change + 1
-        func make(_ verdict: Verdict, by change: Double, _ reason: String) -> Steadiness {
+        func make(_ verdict: Verdict, step: Double? = nil, _ reason: String) -> Steadiness {
             Steadiness(
-                verdict: verdict, halvesRatio: halves, relativeDrift: change, trendPValue: trend.pValue, reason: reason)
+                verdict: verdict, halvesRatio: halves, relativeDrift: drift, trendPValue: trend.pValue, reason: reason,
+                step: step)
         }
         let steps = (1..<series.count).map { Step(in: series, at: $0) }
         let step = steps.max { $0.statistic < $1.statistic } ?? steps[0]
         let bound = SpecialFunctions.studentQuantile(
             1 - level / 2 / Double(steps.count), degrees: Double(series.count - 2))
         if abs(step.change) > tolerance, step.statistic > bound {
-            return make(.drifting, by: step.change, "\(name) drifts by \(percent(step.change)) within the window")
+            return make(.drifting, step: step.change, "\(name) drifts by \(percent(step.change)) within the window")
         }
         guard abs(drift) > tolerance else {
-            return make(.steady, by: drift, "drift \(percent(drift)), tolerance \(percent(tolerance))")
+            return make(.steady, "drift \(percent(drift)), tolerance \(percent(tolerance))")
         }
-        guard trend.pValue < level else { return make(.tooShort, by: drift, "\(name) varies too much to tell a drift") }
-        return make(.drifting, by: drift, "\(name) drifts by \(percent(drift)) over the window")
+        guard trend.pValue < level else { return make(.tooShort, "\(name) varies too much to tell a drift") }
+        return make(.drifting, "\(name) drifts by \(percent(drift)) over the window")
     }
 
     /// Judges the throughputs of several starts of a server. Their levels may differ, so each has a slope of its own.
