@@ -95,13 +95,10 @@ package struct PairedCheck: Sendable {
     package var servers: (a: ServerCommand, b: ServerCommand)?
     /// The system of each side, with the check's load; nil if both sides have the same.
     package var systems: (a: Side, b: Side)?
-    /// The tolerated relative change: 0.02 for 2 %.
-    package var margin = 0.02
+    /// The margins and resolutions of the metrics.
+    package var options = ComparisonOptions()
     /// The length of the comparison, excluding builds; five minutes by default.
     package var length = PairedDesign.Length.time(nanoseconds: 300_000_000_000)
-    /// The smallest relative change that the comparison must be able to detect, if any. A less sensitive comparison is
-    /// inconclusive.
-    package var resolution: Double?
 
     package typealias Side = (name: String, scenario: Scenario)
 

@@ -5,9 +5,27 @@ import Records
 import Yams
 
 extension GateCheckReader {
-    /// Reads a fraction between 0 and 1, or nil if the key is absent.
-    func share(_ key: String) throws(ScenarioError) -> Double? {
-        guard let text = try single(key) else { return nil }
+    /// Reads one fraction for all metrics, or a map from some of them to their own. The result has their full names.
+    func shares(_ key: String, of metrics: [Metric]) throws(ScenarioError) -> [String: Double] {
+        var shares: [String: Double] = [:]
+        guard let node = pairs.first(where: { $0.key.value == key })?.node, node.mapping != nil else {
+            guard let text = try single(key) else { return [:] }
+            for metric in metrics { shares[metric.name] = try share(key, text) }
+            return shares
+        }
+        for (name, value) in try file.yaml.mapping(node, what: key) {
+            guard let metric = metrics.first(where: { $0.name == Metric.named(name.value)?.name }) else {
+                throw ScenarioError("the check doesn't compare '\(name.value)'; add it to metrics:", at: name.place)
+            }
+            guard shares[metric.name] == nil else {
+                throw ScenarioError("\(key) has '\(name.value)' twice", at: name.place)
+            }
+            shares[metric.name] = try share(key, Placed(value.scalar?.string ?? "", at: file.yaml.place(value)))
+        }
+        return shares
+    }
+
+    private func share(_ key: String, _ text: Placed<String>) throws(ScenarioError) -> Double {
         guard let share = Self.share(text.value), share > 0, share < 1 else {
             throw ScenarioError("\(key) can't be '\(text.value)': a fraction such as 2% or 0.02", at: text.place)
         }
@@ -86,6 +104,6 @@ extension GateCheckReader {
 
     /// Parses a fraction such as `2%` or `0.02`.
     static func share(_ text: String) -> Double? {
-        text.hasSuffix("%") ? Double(text.dropLast()).map { $0 / 100 } : Double(text)
+        text.hasSuffix("%") ? Double(text.dropLast().filter { $0 != " " }).map { $0 / 100 } : Double(text)
     }
 }

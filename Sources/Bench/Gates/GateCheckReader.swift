@@ -124,8 +124,13 @@ struct GateCheckReader {
             metrics.append(metric)
         }
         var check = PairedCheck(scenario: scenario, metrics: metrics, servers: servers, systems: systems)
-        if let margin = try share("margin") { check.margin = margin }
-        check.resolution = try share("resolution")
+        check.options.metrics = metrics.map { ComparedMetric($0) }
+        check.options.margins = try shares("margin", of: metrics)
+        check.options.margin = metrics.map(check.options.margin(of:)).min() ?? check.options.margin
+        for metric in metrics where check.options.margins[metric.name] == nil {
+            check.options.margins[metric.name] = ComparisonOptions().margin
+        }
+        check.options.resolutions = try shares("resolution", of: metrics)
         if let length = try length() { check.length = length }
         return check
     }

@@ -2,7 +2,7 @@ import Records
 import Analysis
 import Harness
 
-/// Judges a paired comparison: only a significant regression fails, and only a sound comparison passes.
+/// Judges a paired comparison: only a significant regression fails, and only a sound and precise comparison passes.
 enum PairedJudge {
     /// Returns a finding per metric and cell. A cell's problems and missing metrics give inconclusive findings.
     static func findings(_ check: PairedCheck, _ outcome: ComparisonOutcome) -> [GateFinding] {
@@ -29,7 +29,8 @@ enum PairedJudge {
         return obstacles
             + check.metrics.flatMap { metric in
                 let shifts = cell.shifts.filter { $0.metric == metric.name }
-                let condition = "\(metric.name) not worse by more than \(MetricText.number(check.margin * 100)) %"
+                let margin = check.options.margin(of: metric)
+                let condition = "\(metric.name) not worse by more than \(MetricText.number(margin * 100)) %"
                 guard !shifts.isEmpty else {
                     return [
                         GateFinding(
@@ -38,17 +39,11 @@ enum PairedJudge {
                     ]
                 }
                 return shifts.map { shift in
-                    var finding = GateFinding(
+                    GateFinding(
                         subject: cell.title, condition: condition, outcome: outcome(shift.verdict),
                         value: shift.b.map(MetricText.number), bound: shift.a.map(MetricText.number),
                         reason: shift.reason, shift: shift)
-                    if let resolution = check.resolution, shift.verdict == .noChangeShown,
-                        shift.minimumDetectable ?? .infinity > resolution
-                    {
-                        finding.outcome = .inconclusive
-                        finding.reason += "; a change of \(MetricText.number(resolution * 100)) % must be detectable"
-                    }
-                    return finding
+
                 }
             }
     }

@@ -36,8 +36,7 @@ struct GateComparison {
             b: side(sources.new, check.servers?.b, check.systems?.b.name), others,
             length: quick == nil ? check.length : .blocks(PairedRequest.quickBlocks),
             seed: trials.first?.seed ?? 1, comparesBuilds: check.comparesBuilds)
-        var options = try ComparisonOptions(
-            metrics: check.metrics.map { ComparedMetric($0) }, margin: check.margin)
+        var options = check.options
         options.allowsDebugBuild = allowsDebugBuild
         if quick == nil, let shortage = design.shortage(for: options) {
             Terminal.note("note: '\(name)' will be inconclusive: \(shortage)")

@@ -32,7 +32,7 @@ struct CompareTests {
             let isSound = found.cells.allSatisfy { $0.problems.isEmpty }
             #expect(result.status == (isSound ? 3 : 5), "\(result.testDescription)")
             #expect(shift.verdict == (isSound ? .regressed : .inconclusive))
-            #expect(result.output.contains("bytes_per_op"))
+            #expect(result.output.contains("bytes per operation"))
             #expect(result.errors.contains("report: results/runs/2") && result.errors.contains("/comparison.html"))
 
             let records = try ResultsFolder.load(from: folder.appendingPathComponent("results/compare").path)
@@ -101,7 +101,7 @@ struct CompareTests {
             let single = try await Command.run(["compare", "r/one", "r/two", "--allow-debug"], in: folder)
             #expect(
                 single.status == 5 && single.output.contains("run with --repetitions 10"), "\(single.testDescription)")
-            #expect(single.output.contains("throughput_per_s"))
+            #expect(single.output.contains("throughput"))
             let same = try await Command.run(["compare", "r/one", "r/../r/one"], in: folder)
             same.expect(status: 64, error: "can't be compared with itself")
             let unpaired = try await Command.run(["compare", "r/one"], in: folder)

@@ -91,13 +91,15 @@ struct FamilyJudgement {
             problems: cell.soundness.problems, doubts: cell.soundness.doubts, sentence: "")
         comparison.shifts = shifts.indices.map { index in
             var shift = shifts[index]
-            shift.reason = ShiftWords.sentence(shift, margin: options.margin)
+            shift.resolution = options.resolution(of: cell.metrics[index].metric)
+            if shift.verdict == .noChangeShown, shift.isUnresolved { shift.verdict = .inconclusive }
+            shift.reason = ShiftWords.sentence(shift)
             if index < control.count, control[index].verdict == .inconclusive, shift.verdict != .inconclusive {
                 shift.verdict = .inconclusive
                 shift.reason += "; but the control is inconclusive: \(control[index].reason)"
             } else if let differing {
                 shift.verdict = .inconclusive
-                shift.reason += "; but A's control differs from A in \(differing.metric)"
+                shift.reason += "; but A's control differs from A in \(differing.title)"
             } else if !cell.soundness.problems.isEmpty {
                 shift.verdict = .inconclusive
             }
@@ -105,7 +107,7 @@ struct FamilyJudgement {
         }
         comparison.control = control.map { shift in
             var shift = shift
-            shift.reason = ShiftWords.sentence(shift, margin: options.margin, b: "the control")
+            shift.reason = ShiftWords.sentence(shift, b: "the control")
             return shift
         }
         if cell.longestWaits.count == 2 { comparison.longestWaitsNanoseconds = cell.longestWaits }
@@ -125,18 +127,9 @@ enum CellWords {
             return "no conclusion: A differs from itself \(over): \(differing.reason)"
         }
         var sentences = cell.shifts.filter { $0.verdict != .noChangeShown }.map(\.reason).uniqued()
-        let same = cell.shifts.filter { $0.verdict == .noChangeShown }
-        if !same.isEmpty {
-            let seen = same.map { shift in
-                shift.metric
-                    + (shift.minimumDetectable.map {
-                        " (smallest detectable change: \(ShiftWords.percent($0)))"
-                    } ?? "")
-            }
-            sentences.append("no change shown in \(seen.joined(separator: ", "))")
-        }
+        sentences += cell.shifts.filter { $0.verdict == .noChangeShown }.map { "\($0.title): \($0.finding)" }
         let isMeasured = cell.shifts.contains { $0.interval != nil }
-        return sentences.joined(separator: "; ") + (isMeasured ? " \(over)" : "")
+        return sentences.joined(separator: "; ") + (isMeasured ? ", \(over)" : "")
             + cell.doubts.map { "; \($0)" }.joined()
     }
 }
@@ -173,14 +166,17 @@ extension ComparisonOutcome {
         func count(_ wanted: ChangeVerdict) -> String {
             "\(shifts.count { $0.verdict == wanted }) of \(shifts.count) \(shifts.count == 1 ? "metric" : "metrics")"
         }
-        let beyond = "by more than \(ShiftWords.percent(margin))"
+        let isShared = shifts.allSatisfy { $0.margin ?? margin == margin }
+        let beyond = "by more than \(isShared ? ShiftWords.percent(margin) : "the margin")"
+        let worst = shifts.compactMap(\.worstCase).max() ?? 0
+        let rest = worst > 0 ? "worse by more than \(ShiftWords.percent(worst))" : "worse"
         switch verdict {
         case .violated: return "violated: a trial broke its system's guarantees, so timings don't matter"
         case .inconclusive: return "inconclusive: \(count(.inconclusive)) undecided; this is not a pass"
         case .regressed: return "regressed: \(count(.regressed)) worse in B \(beyond)"
-        case .changed: return "changed: \(count(.changed)) different in B \(beyond), none worse"
-        case .improved: return "improved: \(count(.improved)) better in B \(beyond), none worse"
-        case .noChangeShown: return "no change shown: no metric was shown to differ \(beyond)"
+        case .changed: return "changed: \(count(.changed)) different in B \(beyond), none \(rest)"
+        case .improved: return "improved: \(count(.improved)) better in B \(beyond), none \(rest)"
+        case .noChangeShown: return "no change shown: no metric is \(rest)"
         }
     }
 }

@@ -12,15 +12,12 @@ extension ComparisonOutcome {
     /// The differences that the faster side may have paid with.
     private func tradeOffs(in cell: CellComparison) -> [String] {
         cell.shifts.dropFirst().filter(\.verdict.isDifference).compactMap { shift in
-            guard let name = Self.tradeOffNames[shift.metric], let estimate = shift.shift else { return nil }
-            return "With \(b), the \(name) is \(ShiftWords.difference(estimate))."
+            guard Self.tradeOffs.contains(shift.metric), let estimate = shift.shift else { return nil }
+            return "With \(b), the \(shift.title) is \(ShiftWords.difference(estimate))."
         }
     }
 
-    private static let tradeOffNames = [
-        "fairness_jain": "fairness", "balance_max_over_mean": "load of the fullest node",
-        "keys_moved_fraction": "share of moved keys",
-    ]
+    private static let tradeOffs = ["fairness_jain", "balance_max_over_mean", "keys_moved_fraction"]
 
     private func answer(in cell: CellComparison) -> String {
         guard let shift = cell.shifts.first, let estimate = shift.shift, let bounds = shift.interval,
@@ -29,16 +26,14 @@ extension ComparisonOutcome {
             return
                 "No conclusion about \(a) and \(b): \(cell.problems.first ?? cell.shifts.first?.reason ?? "no metric")."
         }
-        let name = Self.names[shift.metric] ?? shift.metric
+        let name = shift.title
         let difference =
             "The \(name) of \(b) is \(ShiftWords.difference(estimate)) than that of \(a) (\(ShiftWords.bounds(bounds)))"
         guard shift.verdict != .noChangeShown else {
             if bounds.lower > 0 || bounds.upper < 0 {
                 return "\(difference), which isn't shown to exceed the margin of \(ShiftWords.percent(margin))."
             }
-            let seen =
-                shift.minimumDetectable.map { "; one of \(ShiftWords.percent($0)) would have been detected" } ?? ""
-            return "No difference in \(name) between \(a) and \(b) was shown\(seen)."
+            return "No difference in \(name) between \(a) and \(b) was shown: \(shift.finding)."
         }
         guard estimate > 1 || estimate < -0.5 else { return "\(difference)." }
         // Large differences are easier to read as ratios.
@@ -48,11 +43,6 @@ extension ComparisonOutcome {
         let range = ratios.dropFirst().sorted().map(Self.multiple).joined(separator: " to ")
         return "The \(name) of \(more) is \(Self.multiple(ratios[0])) times that of \(less) (\(range))."
     }
-
-    private static let names = [
-        "throughput_per_s": "throughput", "latency_p50_ns": "median latency", "latency_p99_ns": "p99 latency",
-        "lookup_ns": "time of a lookup",
-    ]
 
     private static func multiple(_ ratio: Double) -> String {
         guard ratio < 1e6 else { return "over a million" }

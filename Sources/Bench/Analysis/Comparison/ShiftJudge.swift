@@ -105,7 +105,9 @@ package struct ShiftJudge: Sendable {
         let direction = metric.metric.direction
         shift.interval = ConfidenceInterval(
             lower: expm1(bounds.lower), upper: expm1(bounds.upper), level: 1 - 2 * options.level)
-        let (rise, fall) = (log1p(options.margin), log1p(-options.margin))
+        let margin = options.margin(of: metric.metric)
+        shift.margin = margin
+        let (rise, fall) = (log1p(margin), log1p(-margin))
         shift.minimumDetectable = detectable.map { direction == .higher ? -expm1(fall - $0) : expm1(rise + $0) }
         shift.verdict =
             switch (bounds.lower > rise, bounds.upper < fall, direction) {

@@ -32,18 +32,29 @@ public enum ShiftWords {
         return "\(difference(low)) to \(difference(high))"
     }
 
+    /// A metric's name for people.
+    package static func title(ofMetric name: String) -> String { titles[name] ?? name }
+
+    private static let titles = [
+        "throughput_per_s": "throughput", "latency_p50_ns": "median latency", "latency_p90_ns": "p90",
+        "latency_p99_ns": "p99",
+        "latency_p999_ns": "p99.9", "latency_max_ns": "longest latency", "latency_mean_ns": "mean latency",
+        "server_cpu_us_per_op": "CPU per operation", "server_peak_memory_bytes": "peak memory",
+        "syncs_per_op": "syncs per operation",
+        "bytes_per_op": "bytes per operation", "disk_bytes_per_op": "disk bytes per operation",
+        "messages_per_op": "messages per operation",
+        "fairness_jain": "fairness", "lookup_ns": "time of a lookup",
+        "balance_max_over_mean": "load of the fullest node",
+        "keys_moved_fraction": "share of moved keys",
+    ]
+
     /// The judgement on a metric in a sentence with its numbers.
-    static func sentence(_ shift: MetricShift, margin: Double, b: String = "B", a: String = "A") -> String {
+    static func sentence(_ shift: MetricShift, b: String = "B") -> String {
         guard let estimate = shift.shift, let interval = shift.interval else { return shift.reason }
-        let name = (shift.operation == OperationRecord.all ? "" : "\(shift.operation).") + shift.metric
-        let words = "\(b)'s \(name) is \(difference(estimate)) than \(a)'s (\(bounds(interval)))"
-        guard shift.verdict == .noChangeShown else { return "\(words), beyond the margin of \(percent(margin))" }
-        let seen = shift.minimumDetectable.map { smallest in
-            let isFall = Metric.named(shift.metric)?.direction == .higher
-            return
-                "; a \(isFall ? "drop" : "rise") of \(percent(smallest)) would have been detected "
-                + "in four runs out of five"
-        }
-        return "\(words): no change beyond the margin of \(percent(margin)) shown\(seen ?? "")"
+        let words = "\(b)'s \(shift.title) is \(difference(estimate)) than A's (\(bounds(interval)))"
+        if shift.verdict.isDifference { return "\(words), beyond the margin of \(percent(shift.margin ?? 0))" }
+        guard let resolution = shift.resolution.map(percent) else { return words }
+        return shift.isUnresolved
+            ? "\(words), so it may be \(resolution) worse" : "\(words), so it isn't worse by more than \(resolution)"
     }
 }

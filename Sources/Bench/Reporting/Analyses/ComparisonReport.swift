@@ -94,9 +94,8 @@ public enum ComparisonReport {
                             + " \(ShiftWords.percent(result.level))."),
                     Sentence(
                         text:
-                            "Regressed and improved: even the bound nearer to A lies beyond the margin. No change shown isn't"
-                            + " \"no change\": the column \"detectable\" says which change would have been detected in "
-                            + "four runs out of five."
+                            "Worse and better: even the bound nearer to A lies beyond the margin. Undecided: the bounds leave"
+                            + " too large a change for the worse possible."
                     ),
                     Sentence(
                         text:

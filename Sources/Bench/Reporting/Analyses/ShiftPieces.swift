@@ -8,7 +8,7 @@ enum ShiftPieces {
         let columns = [
             Table.Column(title: "metric"), Table.Column(title: "A", isNumber: true),
             Table.Column(title: "B", isNumber: true), Table.Column(title: "shift", isNumber: true),
-            Table.Column(title: "bounds", priority: 2), Table.Column(title: "detectable", isNumber: true, priority: 4),
+            Table.Column(title: "bounds", priority: 2),
             Table.Column(title: "noise", isNumber: true, priority: 5),
             Table.Column(title: "p", isNumber: true, priority: 6),
             Table.Column(title: "verdict"),
@@ -20,12 +20,12 @@ enum ShiftPieces {
                     "\(ShiftWords.signed(bounds.lower)) to \(ShiftWords.signed(bounds.upper))"
                 }
                 let words: [String?] = [
-                    name(of: shift), value(shift.a, shift), value(shift.b, shift), shift.shift.map(ShiftWords.signed),
-                    bounds, shift.minimumDetectable.map(ShiftWords.percent), shift.noise.map(ShiftWords.percent),
+                    shift.title, value(shift.a, shift), value(shift.b, shift), shift.shift.map(ShiftWords.signed),
+                    bounds, shift.noise.map(ShiftWords.percent),
                     shift.pValue.map(probability),
                 ]
                 return words.map { Table.Cell(text: $0 ?? "n/a") }
-                    + [Table.Cell(text: shift.verdict.rawValue, tone: tone(shift.verdict))]
+                    + [Table.Cell(text: shift.finding, tone: tone(shift.verdict))]
             })
     }
 
@@ -53,7 +53,7 @@ enum ShiftPieces {
             title: title, remark: "B against A with its bounds; below it A against itself; the margin is shaded.",
             drawing: .rows(
                 RowChart(
-                    names: known.map { name(of: $0.element) + arrow($0.element) },
+                    names: known.map { $0.element.title + arrow($0.element) },
                     tracks: [
                         RowChart.Track(
                             title: "↑ more is better, ↓ less is better", style: .ranges, axis: axis, marks: marks,
@@ -65,21 +65,16 @@ enum ShiftPieces {
         let value = shift.shift ?? 0
         return RowChart.Mark(
             value: value, low: shift.interval?.lower, high: shift.interval?.upper,
-            text: "\(ShiftWords.signed(value)), \(shift.verdict.rawValue)", tone: tone(shift.verdict))
+            text: "\(ShiftWords.signed(value)), \(shift.finding)", tone: tone(shift.verdict))
     }
 
-    private static func tone(_ verdict: ChangeVerdict) -> Tone {
+    static func tone(_ verdict: ChangeVerdict) -> Tone {
         switch verdict {
         case .regressed: .bad
         case .improved: .good
         case .inconclusive: .doubt
         case .changed, .noChangeShown: .plain
         }
-    }
-
-    /// The metric's name, prefixed with the operation kind if there is one.
-    static func name(of shift: MetricShift) -> String {
-        (shift.operation == OperationRecord.all ? "" : "\(shift.operation).") + shift.metric
     }
 
     private static func arrow(_ shift: MetricShift) -> String {
@@ -90,7 +85,7 @@ enum ShiftPieces {
         }
     }
 
-    private static func value(_ number: Double?, _ shift: MetricShift) -> String {
+    static func value(_ number: Double?, _ shift: MetricShift) -> String {
         guard let number else { return "n/a" }
         if let figure = Figure.usual.first(where: { $0.metric == shift.metric }) { return figure.format(number) }
         return Metric.named(shift.metric).map { HumanUnits.text(number, of: $0) } ?? HumanUnits.number(number)

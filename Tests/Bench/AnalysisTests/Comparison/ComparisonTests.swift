@@ -26,7 +26,7 @@ struct ComparisonTests {
         let interval = try #require(shift.interval)
         #expect(interval.lower < -0.09 && interval.upper > -0.11 && interval.upper < -0.02)
         #expect(shift.samples == 12 && (shift.pValue ?? 1) < 0.01)
-        #expect(slower.cells[0].sentence.contains("B's throughput_per_s is 1"), "\(slower.cells[0].sentence)")
+        #expect(slower.cells[0].sentence.contains("B's throughput is 1"), "\(slower.cells[0].sentence)")
         #expect(slower.cells[0].sentence.contains("lower than A's"), "\(slower.cells[0].sentence)")
         #expect(slower.a == "old" && slower.b == "new")
 
@@ -41,8 +41,32 @@ struct ComparisonTests {
         #expect(same.verdict == .noChangeShown)
         let seen = try #require(same.cells[0].shifts[0].minimumDetectable)
         #expect(seen > 0.02 && seen < 0.06)
-        #expect(same.cells[0].shifts[0].reason.contains("would have been detected in four runs out of five"))
+        #expect(same.cells[0].shifts[0].reason.contains("isn't worse by more than 10 %"))
         #expect(same.answers[0].hasPrefix("No difference in throughput"))
+    }
+
+    @Test("bounds that leave a large slowdown possible are no pass")
+    func unresolved() throws {
+        var records = try InventedTrials.blocks(12)
+        for block in [2, 5, 8, 11] {
+            records[3 * block - 2] = try InventedTrials.record(arm: .b, block: block, throughput: 5_000)
+        }
+        let outcome = Comparison.paired(records, options: try looking(at: "throughput"))
+        #expect(outcome.verdict == .inconclusive)
+        #expect(outcome.cells[0].shifts[0].reason.hasSuffix("so it may be 10 % worse"))
+    }
+
+    @Test(
+        "each kind of result has its own words",
+        arguments: [
+            (0.8, "worse"), (0.95, "worse by at most"), (0.97, "changed by less than the margin"), (1, "equal within"),
+            (1.2, "better"),
+        ])
+    func findings(ratio: Double, words: String) throws {
+        var options = try looking(at: "throughput")
+        options.margin = 0.05
+        let outcome = Comparison.paired(try InventedTrials.blocks(12, ratio: ratio), options: options)
+        #expect(outcome.cells[0].shifts[0].finding.replacing(/\s[0-9].*/, with: "") == words)
     }
 
     @Test("the answer doesn't deny a difference that lies within the margin")

@@ -52,8 +52,8 @@ struct GateFileTests {
         #expect(stored.needsBaseline)
         #expect(stored.scenario?.matrices.count == 1)
         #expect(paired.metrics.map(\.name) == ["throughput_per_s", "latency_p99_ns"])
-        #expect(paired.margin == 0.03)
-        #expect(paired.resolution == 0.1)
+        #expect(paired.options.margin == 0.03)
+        #expect(Set(paired.options.resolutions.values) == [0.1])
         #expect(paired.length == .time(nanoseconds: 120_000_000_000))
         #expect(paired.scenario.matrices.count == 2)
     }
@@ -76,7 +76,7 @@ struct GateFileTests {
         #expect(others.count == 9 && others.count { $0.descriptor.family == .placement } == 8)
         #expect(exact.seeds == nil)
         #expect(paired.metrics.map(\.name) == PairedCheck.usualMetrics)
-        #expect(paired.margin == 0.02)
+        #expect(paired.options.margin == 0.02)
     }
 
     @Test(

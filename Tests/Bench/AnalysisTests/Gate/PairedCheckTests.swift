@@ -1,3 +1,4 @@
+import InputFiles
 import Harness
 import Records
 import Testing
@@ -55,16 +56,18 @@ struct PairedCheckTests {
         #expect(try report(nil).outcome == .inconclusive)
     }
 
-    @Test("a paired check is inconclusive if the minimum detectable change exceeds the required resolution")
-    func resolution() throws {
-        var seen = shift("throughput_per_s", .noChangeShown)
-        seen.minimumDetectable = 0.08
-        var blind = shift("latency_p99_ns", .noChangeShown)
-        blind.minimumDetectable = 0.3
-        #expect(try report([seen, blind]).outcome == .passed)
-        let report = try report([seen, blind], more: ", resolution: 10%")
-        #expect(report.checks[0].findings.map(\.outcome) == [.passed, .inconclusive])
-        #expect(report.checks[0].findings[1].reason.contains("a change of 10 % must be detectable"))
+    @Test("each metric may have its own margin and resolution")
+    func margins() throws {
+        func options(_ keys: String) throws -> ComparisonOptions? {
+            let gate = try GateFile.parse("checks: [{kind: paired, trials: {systems: raft}, \(keys)}]", path: "g.yaml")
+            guard case .paired(let check) = gate.checks[0].subject else { return nil }
+            return check.options
+        }
+        let own = try #require(try options("margin: {throughput: 1%, p99: 20 %}, resolution: {p50: 4%}"))
+        #expect(own.metrics.map { own.margin(of: $0.metric) } == [0.01, 0.02, 0.2])
+        #expect(own.metrics.map { own.resolution(of: $0.metric) } == [0.1, 0.04, 0.4])
+        #expect(throws: ScenarioError.self) { try options("margin: {p90: 5%}") }
+        #expect(throws: ScenarioError.self) { try options("margin: {p99: [5%]}") }
     }
 
     @Test("a paired check reflects the comparison's overall verdict and problems")
