@@ -26,6 +26,11 @@ extension PairedDesign {
         RankTestPower.fewestPairs(alpha: options.level / Double(max(1, metricCount(for: options))))
     }
 
+    /// Lets a design with a limit of time end as soon as it is decided.
+    package mutating func endWhenDecided() {
+        if case .time = length { isSequential = true }
+    }
+
     /// Returns the shortage of blocks, or nil if there are enough.
     package func shortage(for options: ComparisonOptions) -> Shortage? {
         let needed = neededBlocks(for: options)

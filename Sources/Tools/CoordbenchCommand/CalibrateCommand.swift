@@ -32,7 +32,7 @@ struct CalibrateCommand: ParsableCommand {
     @Option(help: "Run real gates until there are this many of each kind.")
     var gates: Int?
 
-    @Option(help: "The duration of one gate, excluding builds.")
+    @Option(help: "The budget of one gate, excluding builds.")
     var gateTime = "5m"
 
     @Option(help: "How many gate runs on identical code are drawn from the pool.")
@@ -128,6 +128,7 @@ struct CalibrateCommand: ParsableCommand {
     private func write(_ folder: String, _ options: ComparisonOptions, _ gate: UInt64) throws {
         guard let subject = try ErrorRateFiles.subject(in: folder) else { throw ErrorRateError.nothing(folder) }
         var options = options
+        options.isSequential = true
         options.metrics = try subject.metrics.map(ComparedMetric.init(parsing:))
         let summary = try ErrorRateSummary(
             subject: subject, pool: try ErrorRateFiles.pool(in: folder), gates: try ErrorRateFiles.gates(in: folder),

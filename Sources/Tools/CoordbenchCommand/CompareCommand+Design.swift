@@ -17,8 +17,8 @@ struct PairedRequest {
     var isDryRun = false
     var allowsEviction = false
 
-    /// The default duration of a comparison, unless a verdict needs more blocks.
-    static let usualNanoseconds: UInt64 = 50_000_000_000
+    /// The default limit of a comparison, unless a verdict needs more blocks.
+    static let usualNanoseconds: UInt64 = 120_000_000_000
     /// The number of blocks in quick mode, which is too few for a verdict.
     static let quickBlocks = 2
     /// The default settings of a comparison.
@@ -48,6 +48,24 @@ struct PairedRequest {
         return try PairedDesign(
             a: side(first), trials, b: side(second), try plan(of: [second], usual: usual), length: try length(),
             seed: trials.first?.seed ?? 1)
+    }
+
+    /// Halves the usual window of our own systems under a plain closed loop, so that a clear case ends soon.
+    func shorten(_ design: inout PairedDesign) {
+        let isGiven = fields.contains { $0.field == .duration && !$0.values.isEmpty }
+        let trials = design.cells.flatMap { [$0.a, $0.b] }
+        guard !isQuick, !isGiven, trials.allSatisfy(isBrisk) else { return }
+        for place in design.cells.indices {
+            design.cells[place].a.windowNanoseconds /= 2
+            design.cells[place].b.windowNanoseconds /= 2
+        }
+    }
+
+    private func isBrisk(_ trial: PlannedTrial) -> Bool {
+        let isOwn = trial.system.flatMap { try? SystemCatalogue.offered.cluster(named: $0.system) } != nil
+        return isOwn && trial.isClosedLoop && trial.canRest && trial.paceOfSurroundings == .loopback
+            && trial.shortestTurnNanoseconds <= TurnTaking.usualTurnNanoseconds
+            && trial.windowNanoseconds == Quantity.duration(Self.usual[0].value)
     }
 
     /// A system file has a default load of its own. Beside another system it gets the load that a run would give both.
@@ -166,7 +184,7 @@ enum DesignText {
             ]
         }
         return TextTable(header: ["arm", "is", "trial of the first block", "warm-up", "window"], rows: rows).text
-            + "\n\(design.estimatedBlocks) blocks\(design.hasWarmUpBlock ? " and a warm-up block" : ""), "
+            + "\n\(design.isSequential ? "at most " : "")\(design.estimatedBlocks) blocks\(design.hasWarmUpBlock ? " and a warm-up block" : ""), "
             + "\(design.estimatedTrials) trials, about \(Quantity.describe(nanoseconds: design.estimatedNanoseconds))"
             + (Launch.job?.text(of: design.cells.flatMap { [$0.a, $0.b] }) ?? "")
     }

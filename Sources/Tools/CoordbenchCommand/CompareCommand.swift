@@ -57,8 +57,8 @@ struct CompareCommand: ParsableCommand {
 
     @Option(
         help: """
-            The number of blocks. Each side runs once per block. (default: as many as fit in 50 s, or more if a \
-            verdict needs them)
+            The number of blocks. Each side runs once per block. (default: until the result is clear, for up \
+            to 2 minutes or the fewest blocks that give a verdict)
             """
     )
     var blocks: Int?
@@ -127,7 +127,11 @@ struct CompareCommand: ParsableCommand {
             isQuick: Terminal.wantsQuickLook, isDryRun: dryRun, allowsEviction: eviction.allowEviction)
         var design = try request.design()
         design.turnNanoseconds = try turns.nanoseconds
-        if blocks == nil, time == nil { design.fewestBlocks = design.neededBlocks(for: options) }
+        if blocks == nil, time == nil {
+            design.fewestBlocks = design.neededBlocks(for: options)
+            design.endWhenDecided()
+            request.shorten(&design)
+        }
         if !Terminal.wantsQuickLook, let shortage = design.shortage(for: options) {
             design.length = try length(instead: shortage) ?? design.length
         }
@@ -169,6 +173,7 @@ struct CompareCommand: ParsableCommand {
             commandLine: load.commandLine,
             allocations: JemallocCounter.allocationCounter)
         run.place = place
+        run.isDecided = { [options] in Comparison.isDecided($0, options: options) }
         run.passwords = load.passwords
         run.allowsEviction = eviction.allowEviction
         let outcome = try run.run(

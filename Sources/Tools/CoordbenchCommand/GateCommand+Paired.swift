@@ -36,6 +36,7 @@ struct GateComparison {
             b: side(sources.new, check.servers?.b, check.systems?.b.name), others,
             length: quick == nil ? check.length : .blocks(PairedRequest.quickBlocks),
             seed: trials.first?.seed ?? 1, comparesBuilds: check.comparesBuilds)
+        design.endWhenDecided()
         var options = check.options
         options.allowsDebugBuild = allowsDebugBuild
         if quick == nil, let shortage = design.shortage(for: options) {
@@ -48,11 +49,13 @@ struct GateComparison {
             design.b = try PairedRequest.builtSide(sources.new, for: trials, in: workshop)
         }
         let place = "\(folder)/\(GateMeasurement.folderName(name))"
-        let run = try PairedRun(
+        var paired = PairedRun(
             design: design, catalogue: .offered, folder: place,
             commandLine: Terminal.commandLine(),
             allocations: JemallocCounter.allocationCounter
-        ).run(interruption: interruption, progress: CompareProgress(isShown: Terminal.showsProgress))
+        )
+        paired.isDecided = { [options] in Comparison.isDecided($0, options: options) }
+        let run = try paired.run(interruption: interruption, progress: CompareProgress(isShown: Terminal.showsProgress))
         if let failure = run.failure {
             guard design.comparesBuilds else { throw failure.error }
             let arm = failure.trial.pairing?.arm ?? .a
@@ -60,7 +63,7 @@ struct GateComparison {
         }
         if run.isInterrupted { throw EndedWith(status: .interrupted) }
         var outcome = Comparison.paired(run.results.records, options: options)
-        if quick == nil, outcome.verdict == .inconclusive, design.shortage(for: options) != nil {
+        if quick == nil, outcome.verdict == .inconclusive, outcome.cells.allSatisfy(\.problems.isEmpty) {
             outcome.notes.append("For more pairs, raise the check's budget or blocks.")
         }
         try ComparisonReport.write(outcome, to: place)
@@ -73,7 +76,7 @@ struct GateComparison {
         for index in scenario.matrices.indices {
             scenario.matrices[index].repetitions.value = 1
         }
-        // The published error rates were measured with these times.
+
         try scenario.setUnlessGiven([(.duration, "1s"), (.warmUp, "300ms")])
         if let quick { scenario.shorten(to: quick) }
         return try Plan([scenario], catalogue: .offered).trials

@@ -48,9 +48,25 @@ struct FamilyJudgement {
     let isPaired: Bool
     let cells: [SortedCell]
 
+    var judge: ShiftJudge { ShiftJudge(options: options, count: max(1, cells.reduce(0) { $0 + $1.metrics.count })) }
+
+    /// Whether further blocks would be in vain.
+    ///
+    /// A metric that seems worse than its margin goes on, even if it could pass, since it may yet be shown to be so.
+    var isDecided: Bool {
+        let all = judged()
+        if all.contains(where: \.hasRegressed) { return true }
+        return zip(cells, all).allSatisfy { cell, comparison in
+            cell.soundness.isHopeless
+                || comparison.shifts.allSatisfy { shift in
+                    guard let estimate = shift.shift, shift.interval != nil else { return true }
+                    if shift.verdict == .noChangeShown { return shift.worsening(by: estimate) <= shift.margin ?? 0 }
+                    return shift.verdict.isDifference
+                }
+        }
+    }
+
     func judged() -> [CellComparison] {
-        let count = max(1, cells.reduce(0) { $0 + $1.metrics.count })
-        let judge = ShiftJudge(options: options, count: count)
         var shifts = cells.map { cell in
             cell.metrics.indices.map { place in
                 let (metric, a, b) = (cell.metrics[place], cell.a[place], cell.b[place])
@@ -149,7 +165,7 @@ extension ComparisonOutcome {
         if isViolated { return .violated }
         let shifts = cells.flatMap(\.shifts)
         if cells.contains(where: { $0.control.contains(where: \.verdict.isDifference) }) { return .inconclusive }
-        if shifts.contains(where: { $0.verdict == .regressed }) { return .regressed }
+        if cells.contains(where: \.hasRegressed) { return .regressed }
         let isDoubtful = cells.contains {
             !$0.problems.isEmpty || !$0.doubts.isEmpty || $0.shifts.isEmpty
                 || ($0.shifts + $0.control).contains { $0.verdict == .inconclusive }

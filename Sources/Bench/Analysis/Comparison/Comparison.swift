@@ -1,3 +1,4 @@
+import Statistics
 import Records
 
 /// Comparisons of A with B as pure functions of trial records.
@@ -25,6 +26,15 @@ public enum Comparison {
         var outcome = PairedAnalysis(records, options).result
         outcome.invalidTrials = InvalidTrials(records.filter { ($0.plan.pairing?.block ?? 0) > 0 }).words
         return outcome
+    }
+
+    /// Whether a sequential comparison may end after the block that its records end with.
+    package static func isDecided(_ records: [TrialRecord], options: ComparisonOptions) -> Bool {
+        guard let block = records.last?.plan.pairing?.block else { return false }
+        let latest = records.filter { $0.plan.pairing?.block == block }
+        if latest.contains(where: \.verdict.isViolated) { return true }
+        guard PairedAnalysis(latest, options).family.judge.looks.isLook(block) else { return false }
+        return PairedAnalysis(records, options).family.isDecided
     }
 
     /// Compares two runs, matching cells with equal settings.

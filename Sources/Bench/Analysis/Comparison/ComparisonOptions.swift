@@ -15,6 +15,8 @@ public struct ComparisonOptions: Sendable {
     /// Whether the run was stopped early. That is never a pass: it may have been stopped because of its first results.
     public var isCutOff = false
 
+    /// Whether a paired comparison ends as soon as it is decided. Its records say so.
+    package var isSequential = false
     /// The margins that differ from ``margin``, by the metric's name.
     package var margins: [String: Double] = [:]
     /// The resolutions that differ from the usual ones, by the metric's name.

@@ -43,6 +43,8 @@ public struct CellComparison: Sendable, Codable, Hashable {
     /// The finding in a sentence or two.
     public var sentence: String
 
+    var hasRegressed: Bool { shifts.contains { $0.verdict == .regressed } }
+
     /// Creates the comparison of a cell.
     public init(
         title: String, samples: Int, shifts: [MetricShift], control: [MetricShift], problems: [String] = [],

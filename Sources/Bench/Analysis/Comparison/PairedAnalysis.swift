@@ -5,9 +5,13 @@ import Records
 struct PairedAnalysis {
     private typealias Arm = PairedPlace.Arm
 
-    let result: ComparisonOutcome
+    private let records: [TrialRecord]
+    private let labels: [Arm: String]
+    let family: FamilyJudgement
 
-    init(_ records: [TrialRecord], _ options: ComparisonOptions) {
+    init(_ records: [TrialRecord], _ given: ComparisonOptions) {
+        var options = given
+        options.isSequential = records.contains { $0.plan.pairing?.isSequential == true }
         var blocks: [Int: [Int: [Arm: TrialRecord]]] = [:]
         var labels: [Arm: String] = [:]
         for record in records {
@@ -16,9 +20,15 @@ struct PairedAnalysis {
             if !place.isWarmUp { blocks[place.cell, default: [:]][place.block, default: [:]][place.arm] = record }
         }
         let cells = blocks.sorted { $0.key < $1.key }.map { Self.cell($0.value, options) }
-        let judged = FamilyJudgement(options: options, isPaired: true, cells: cells).judged()
-        result = ComparisonOutcome(
-            a: labels[.a] ?? "A", b: labels[.b] ?? "B", isPaired: true, options: options, cells: judged,
+        self.records = records
+        self.labels = labels
+        family = FamilyJudgement(options: options, isPaired: true, cells: cells)
+    }
+
+    var result: ComparisonOutcome {
+        let (cells, options) = (family.cells, family.options)
+        return ComparisonOutcome(
+            a: labels[.a] ?? "A", b: labels[.b] ?? "B", isPaired: true, options: options, cells: family.judged(),
             notes: Self.notes(records, cells.reduce(0) { $0 + $1.soundness.sharedDisturbances }, options)
                 + Self.versions(records),
             isViolated: records.contains { $0.verdict.isViolated })

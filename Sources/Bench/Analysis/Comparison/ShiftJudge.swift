@@ -20,6 +20,9 @@ package struct ShiftJudge: Sendable {
     /// at most the level, and likewise for `improved`.
     private var tail: Double { options.level / Double(count) }
 
+    /// The looks of a comparison that may end early.
+    var looks: GroupSequential { GroupSequential(alpha: tail) }
+
     /// Judges paired values. The result is inconclusive if any value is missing or not positive.
     func paired(_ metric: ComparedMetric, a: [Double?], b: [Double?]) -> Judged {
         precondition(a.count == b.count, "pairs have two values each")
@@ -27,6 +30,7 @@ package struct ShiftJudge: Sendable {
         let differences = zip(a, b).map { log($1) - log($0) }
         var shift = base(metric, samples: a.count, a, b)
         shift.noise = robustDeviation(differences).map { expm1($0) }
+        let tail = options.isSequential ? looks.alpha(at: a.count) : tail
         let estimate = ShiftEstimate(pairs: differences, level: 1 - 2 * tail)
         let pValue = signedRankPValue(differences)
         let detectable = robustDeviation(differences).flatMap {

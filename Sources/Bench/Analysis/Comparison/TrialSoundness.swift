@@ -32,6 +32,8 @@ struct TrialSoundness {
     var sharedDisturbances = 0
     /// Whether a checker found a violation in any trial.
     var isViolated = false
+    /// Whether a problem will stay, however many trials follow.
+    var isHopeless = false
 
     /// The maximum fraction of a side's trials that may be disturbed.
     ///
@@ -63,10 +65,12 @@ struct TrialSoundness {
             let words = "the correctness of \(Self.count(unknown.count, of: marks.count)) of \(side) is unknown"
             if unknown.contains(where: \.isJudged) { problems.append(words) } else { doubts.append(words) }
         }
+        if !violated.isEmpty || unknown.contains(where: \.isJudged) { isHopeless = true }
         var disturbed: [String: Int] = [:]
         for mark in marks {
             let reasons = mark.reasons.filter { $0 != .debugBuild || !options.allowsDebugBuild }
             if let wrong = reasons.first(where: { !Self.disturbances.contains($0) }) {
+                isHopeless = true
                 // Report each reason only once.
                 guard !problems.contains(where: { $0.hasPrefix("trial ") && $0.hasSuffix(wrong.rawValue) }) else {
                     continue
@@ -80,6 +84,7 @@ struct TrialSoundness {
         }
         let sum = disturbed.values.reduce(0, +)
         guard Double(sum) > Self.mostDisturbed * Double(marks.count) else { return }
+        if sum == marks.count { isHopeless = true }
         let words = disturbed.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.map { "\($0.key) \($0.value)" }
         problems.append(
             "\(Self.count(sum, of: marks.count)) of \(side) were disturbed (\(words.joined(separator: ", ")))")

@@ -84,6 +84,8 @@ package struct GateRehearsal: Sendable {
     /// Compares a candidate over all blocks of the pool, across sessions.
     package func whole(_ candidate: TrialPool.Arm, seed: UInt64) -> ComparisonOutcome {
         var generator = SeededGenerator(seed: seed)
+        var options = options
+        options.isSequential = false
         return GateRehearsal(pool: pool, blocks: pool.blocks.count, options: options).run(
             candidate, from: 0, &generator)
     }
@@ -111,6 +113,20 @@ extension Comparison {
     static func paired(
         metrics: [ComparedMetric], sides: [PairedPlace.Arm: [TrialPool.Trial]], options: ComparisonOptions
     ) -> ComparisonOutcome {
+        let whole = family(metrics: metrics, sides: sides, options: options)
+        let looks = options.isSequential ? whole.judge.looks.looks(upTo: sides[.a]?.count ?? 0) : []
+        let early = looks.lazy.map { count in
+            family(metrics: metrics, sides: sides.mapValues { Array($0.prefix(count)) }, options: options)
+        }
+        let last = early.first(where: \.isDecided) ?? whole
+        return ComparisonOutcome(
+            a: "A", b: "B", isPaired: true, options: options, cells: last.judged(), notes: [],
+            isViolated: last.cells[0].soundness.isViolated)
+    }
+
+    private static func family(
+        metrics: [ComparedMetric], sides: [PairedPlace.Arm: [TrialPool.Trial]], options: ComparisonOptions
+    ) -> FamilyJudgement {
         var soundness = TrialSoundness()
         for side in PairedPlace.Arm.allCases {
             let marks = (sides[side] ?? []).enumerated().map { place, trial in
@@ -130,9 +146,6 @@ extension Comparison {
         let cell = SortedCell(
             title: "pool", metrics: wanted, a: values(.a), b: values(.b), control: values(.control),
             soundness: soundness)
-        return ComparisonOutcome(
-            a: "A", b: "B", isPaired: true, options: options,
-            cells: FamilyJudgement(options: options, isPaired: true, cells: [cell]).judged(), notes: [],
-            isViolated: soundness.isViolated)
+        return FamilyJudgement(options: options, isPaired: true, cells: [cell])
     }
 }

@@ -54,10 +54,13 @@ extension ErrorRateRun {
             length: .time(nanoseconds: nanoseconds), seed: seed, comparesBuilds: true)
         design.turnNanoseconds = turnNanoseconds
         let started = WallTime.now()
-        let outcome = try PairedRun(
+        design.endWhenDecided()
+        var run = PairedRun(
             design: design, catalogue: catalogue, folder: results, commandLine: ["coordbench", "calibrate"],
             allocations: allocations
-        ).run(interruption: interruption, progress: progress)
+        )
+        run.isDecided = { Comparison.isDecided($0, options: options) }
+        let outcome = try run.run(interruption: interruption, progress: progress)
         if let failure = outcome.failure { throw failure.error }
         guard !outcome.isInterrupted else { return nil }
         let result = Comparison.paired(outcome.results.records, options: options)

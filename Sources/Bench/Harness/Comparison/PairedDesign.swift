@@ -53,6 +53,8 @@ package struct PairedDesign: Sendable, Codable {
     package var turnNanoseconds = TurnTaking.usualTurnNanoseconds
     /// Whether a block before the first is run and left out of the analysis.
     package var hasWarmUpBlock = true
+    /// Whether it ends as soon as it is decided. Its length is then a limit.
+    package var isSequential = false
 
     /// The maximum number of blocks that a design may have.
     package static let mostBlocks = 1_000
@@ -107,6 +109,7 @@ package struct PairedDesign: Sendable, Codable {
                 trial.seed &+= UInt64(block)
                 trial.workload.seed = trial.seed
                 trial.pairing = PairedPlace(arm: arm, label: side(of: arm).label, block: block, cell: index + 1)
+                if isSequential { trial.pairing?.isSequential = true }
                 trials.append(trial)
             }
         }

@@ -28,6 +28,8 @@ package struct PairedRun {
     package var allocations: AllocationCounter
     package var passwords = ServerPasswords()
     package var allowsEviction = false
+    /// Whether the records so far decide a sequential design. It is asked after each block.
+    package var isDecided: ([TrialRecord]) -> Bool = { _ in false }
 
     package init(
         design: PairedDesign, catalogue: SystemCatalogue, folder: String, commandLine: [String],
@@ -69,6 +71,7 @@ package struct PairedRun {
             member.environment.server = design.side(of: arm).server
             return member
         }
+        var records: [TrialRecord] = []
         let loop = BlockLoop<TrialRecord>(
             design: design, now: MonotonicClock.now,
             together: { trials in
@@ -78,8 +81,9 @@ package struct PairedRun {
             perform: { try scheduler.record(of: member($0)) },
             save: { trial, record in
                 try results.append(record)
+                if design.isSequential { records.append(record) }
                 progress.ended(trial, record)
-            })
+            }, isDecided: { design.isSequential && isDecided(records) })
         progress.began(design)
         defer { progress.ended() }
         let outcome = try loop.run(interruption) { progress.began($0, ofBlocks: $1, leftNanoseconds: $2) }
@@ -109,6 +113,7 @@ struct BlockLoop<Result> {
     /// Runs a trial by itself; nil if it was stopped before it had measured.
     let perform: (PlannedTrial) throws -> Result?
     let save: (PlannedTrial, Result) throws -> Void
+    var isDecided: () -> Bool = { false }
 
     /// Runs the blocks. `began` receives each trial with estimates of the number of blocks and the remaining time.
     func run(
@@ -137,6 +142,7 @@ struct BlockLoop<Result> {
                     return outcome
                 }
             }
+            if isDecided() { break }
             block += 1
         }
         // A stop requested during the last trial has cut that trial short.

@@ -49,7 +49,7 @@ package struct Interleaving: Sendable, Codable, Hashable {
 extension PlannedTrial {
     /// The shortest time for which the load must run without a break, in nanoseconds: ten rounds of the slowest user's
     /// pause and its wait for the holds of the others.
-    var shortestTurnNanoseconds: UInt64 {
+    package var shortestTurnNanoseconds: UInt64 {
         let rivals = 1 + Double(clients * inFlight) / Double(max(1, workload.keyCount))
         let round = (0..<clients).map { client in
             Double(think(ofClient: client).meanNanoseconds) + rivals * Double(load(ofClient: client).holdNanoseconds)

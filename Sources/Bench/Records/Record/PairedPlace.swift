@@ -20,6 +20,8 @@ public struct PairedPlace: Sendable, Hashable, Codable {
     public var cell: Int
     /// The number of turns in which the trial was measured, or nil if it ran alone.
     public var turns: Int?
+    /// True if the comparison ends as soon as it is decided; otherwise nil.
+    package var isSequential: Bool?
 
     /// Creates a place.
     public init(arm: Arm, label: String, block: Int, cell: Int, turns: Int? = nil) {
