@@ -26,7 +26,7 @@ package enum BaselineSource: Sendable {
 }
 
 /// Compares two builds for the named check.
-package typealias PairedComparison = (_ check: String, PairedCheck) throws -> ComparisonOutcome
+package typealias PairedComparison = (_ check: String, PairedCheck) throws -> PairedResult
 
 /// A gate was interrupted before it reached a result.
 package struct GateInterrupted: Error, CustomStringConvertible {
@@ -109,12 +109,13 @@ package struct GateRun {
                 name: check.name, kind: .stored, findings: judge.findings(stored, measured, expected: expected),
                 notes: judge.notes(stored), invalidTrials: InvalidTrials(judged.flatMap(\.records)).words)
         case .paired(let paired):
-            let outcome = try instruments.compare(check.name, paired)
+            let result = try instruments.compare(check.name, paired)
+            let outcome = result.outcome
             let commands = (paired.servers.map { [$0.a, $0.b] } ?? []).map {
                 "The server of \($0.title): \(Credentials.hidden(in: $0.text).split(whereSeparator: \.isNewline).joined(separator: " "))"
             }
             return CheckReport(
-                name: check.name, kind: .paired, findings: PairedJudge.findings(paired, outcome),
+                name: check.name, kind: .paired, findings: PairedJudge.findings(paired, result),
                 notes: commands + outcome.notes,
                 invalidTrials: outcome.invalidTrials)
         }

@@ -5,8 +5,13 @@ import Harness
 /// Judges a paired comparison: only a significant regression fails, and only a sound and precise comparison passes.
 enum PairedJudge {
     /// Returns a finding per metric and cell. A cell's problems and missing metrics give inconclusive findings.
-    static func findings(_ check: PairedCheck, _ outcome: ComparisonOutcome) -> [GateFinding] {
+    static func findings(_ check: PairedCheck, _ result: PairedResult) -> [GateFinding] {
+        let outcome = result.outcome
         var findings = outcome.cells.flatMap { self.findings(check, $0) }
+        if let errors = outcome.cells.compactMap(\.errors).first ?? PairedResult.errors(of: result.change) {
+            findings.append(
+                GateFinding(subject: outcome.b, condition: "operations succeed", outcome: .failed, reason: errors))
+        }
         func add(_ kind: GateOutcome) {
             findings.append(
                 GateFinding(
@@ -15,7 +20,11 @@ enum PairedJudge {
         }
         // The findings must not be better than the comparison's overall verdict.
         let worst = findings.map(\.outcome).max() ?? .passed
-        if outcome.verdict == .violated { add(.violated) }
+        if outcome.verdict == .violated {
+            add(.violated)
+            let side = result.change.contains(where: \.verdict.isViolated) ? outcome.b : "the base, \(outcome.a),"
+            findings[findings.count - 1].reason = "\(side) broke its promise"
+        }
         if outcome.verdict == .regressed, worst < .failed { add(.failed) }
         if outcome.verdict == .inconclusive, worst < .inconclusive { add(.inconclusive) }
         return findings

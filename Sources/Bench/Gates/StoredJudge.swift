@@ -79,6 +79,15 @@ struct StoredJudge {
             finding.reason = "\(what), and service wasn't back by the window's end"
             return finding
         }
+        if Self.countsOwnErrors(condition, in: trials), case .success(let bound) = bound(condition, trials),
+            condition.holds(for: value, against: bound) == false
+        {
+            finding.outcome = .failed
+            finding.bound = ValueText.of(bound)
+            finding.reason =
+                what + (ErrorAccount(trials.records).answer.map { "; the most frequent error: \($0)" } ?? "")
+            return finding
+        }
         if let objection, !isHarmless {
             finding.reason = "\(what), but \(objection)"
             return finding
@@ -130,6 +139,19 @@ struct StoredJudge {
                 record.plan.offeredPerSecond != nil && !record.isInterrupted && record.verdict.isCorrect
                     && (record.validity.isValid || lengthening.isSuperset(of: record.validity.refusals))
             }
+    }
+
+    /// Whether the condition is about failed operations, and the machine can't be their cause.
+    private static func countsOwnErrors(_ condition: Threshold, in trials: CellTrials) -> Bool {
+        guard ["errors", "error_share", "served_share", "failed", "timed_out"].contains(condition.metric.name) else {
+            return false
+        }
+        let ofTheMachine: Set<Validity.Reason> = [.noisyHost, .generatorLimited, .stoodStill]
+        return trials.records.allSatisfy { record in
+            let hasLateOperations = record.arrivals.timedOut > 0 || record.arrivals.dropped > 0
+            let isMachineBlameless = ofTheMachine.isDisjoint(with: record.validity.refusals)
+            return !record.isInterrupted && (isMachineBlameless || (record.arrivals.failed > 0 && !hasLateOperations))
+        }
     }
 
     /// Accounts for inflated latency: a pass stands, but a failure becomes inconclusive.

@@ -17,7 +17,7 @@ struct GateComparison {
     let interruption: Interruption
 
     /// Runs a paired comparison of the two sides, and saves its records and report in a folder named after the check.
-    func outcome(_ name: String, _ check: PairedCheck) throws -> ComparisonOutcome {
+    func outcome(_ name: String, _ check: PairedCheck) throws -> PairedResult {
         let (trials, others) = (
             try trials(of: check.scenario), try trials(of: check.systems?.b.scenario ?? check.scenario)
         )
@@ -67,7 +67,7 @@ struct GateComparison {
             outcome.notes.append("For more pairs, raise the check's budget or blocks.")
         }
         try ComparisonReport.write(outcome, to: place)
-        return outcome
+        return PairedResult(outcome, records: run.results.records)
     }
 
     /// The check's trials, once each: blocks repeat them.

@@ -13,6 +13,8 @@ struct SortedCell {
     let soundness: TrialSoundness
     /// The longest wait for a lock on each side, in nanoseconds.
     var longestWaits: [Double] = []
+    /// B's failed operations in words, if it has more than A.
+    var errors: String?
 }
 
 extension SortedCell {
@@ -127,6 +129,7 @@ struct FamilyJudgement {
             return shift
         }
         if cell.longestWaits.count == 2 { comparison.longestWaitsNanoseconds = cell.longestWaits }
+        comparison.errors = cell.errors
         comparison.sentence = CellWords.sentence(comparison, isPaired: isPaired)
         return comparison
     }
@@ -137,6 +140,7 @@ enum CellWords {
     static func sentence(_ cell: CellComparison, isPaired: Bool) -> String {
         let samples = (isPaired ? "pair" : "trial") + (cell.samples == 1 ? "" : "s") + (isPaired ? "" : " a side")
         let over = "over \(cell.samples) \(samples)"
+        if let errors = cell.errors { return "B is worse, since \(errors)" }
         if !cell.problems.isEmpty { return "no conclusion: \(cell.problems.joined(separator: "; "))" }
         guard !cell.shifts.isEmpty else { return "no conclusion: no metric was measured" }
         if let differing = cell.control.first(where: \.verdict.isDifference) {
@@ -189,6 +193,7 @@ extension ComparisonOutcome {
         switch verdict {
         case .violated: return "violated: a trial broke its system's guarantees, so timings don't matter"
         case .inconclusive: return "inconclusive: \(count(.inconclusive)) undecided; this is not a pass"
+        case .regressed where cells.contains { $0.errors != nil }: return "regressed: more operations fail in B"
         case .regressed: return "regressed: \(count(.regressed)) worse in B \(beyond)"
         case .changed: return "changed: \(count(.changed)) different in B \(beyond), none \(rest)"
         case .improved: return "improved: \(count(.improved)) better in B \(beyond), none \(rest)"

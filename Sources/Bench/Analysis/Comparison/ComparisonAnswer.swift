@@ -20,6 +20,7 @@ extension ComparisonOutcome {
     private static let tradeOffs = ["fairness_jain", "balance_max_over_mean", "keys_moved_fraction"]
 
     private func answer(in cell: CellComparison) -> String {
+        if let errors = cell.errors { return "\(b) is worse than \(a), since \(errors)." }
         guard let shift = cell.shifts.first, let estimate = shift.shift, let bounds = shift.interval,
             shift.verdict != .inconclusive
         else {

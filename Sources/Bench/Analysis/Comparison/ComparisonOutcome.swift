@@ -40,10 +40,12 @@ public struct CellComparison: Sendable, Codable, Hashable {
     public var doubts: [String] = []
     /// For locks, the longest wait with A and with B. A maximum varies too much to be judged.
     package var longestWaitsNanoseconds: [Double]?
+    /// B's failed operations in words, if it has more than A. That is a regression.
+    package var errors: String?
     /// The finding in a sentence or two.
     public var sentence: String
 
-    var hasRegressed: Bool { shifts.contains { $0.verdict == .regressed } }
+    var hasRegressed: Bool { errors != nil || shifts.contains { $0.verdict == .regressed } }
 
     /// Creates the comparison of a cell.
     public init(

@@ -58,9 +58,12 @@ struct PairedAnalysis {
         for side in Arm.allCases {
             soundness.examine(all.filter { $0.plan.pairing?.arm == side }, of: side.rawValue, options)
         }
-        return SortedCell(
+        var cell = SortedCell(
             title: CellTitle.text(a: all.first { $0.plan.pairing?.arm != .b }?.plan, b: arm(.b).first?.plan),
             a: arm(.a), b: arm(.b), control: arm(.control), soundness: soundness, options)
+        let errors = ErrorAccount(arm(.b))
+        if [arm(.a), arm(.control)].map(ErrorAccount.init).allSatisfy(errors.exceeds) { cell.errors = errors.words }
+        return cell
     }
 
     private static func notes(

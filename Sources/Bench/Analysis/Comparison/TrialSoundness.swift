@@ -78,7 +78,7 @@ struct TrialSoundness {
                 problems.append("trial \(mark.number) of \(side) is not valid: \(wrong.rawValue)")
             } else if mark.isInTurns, !reasons.isEmpty, Self.ofTheMachine.isSuperset(of: reasons) {
                 sharedDisturbances += 1
-            } else if let reason = reasons.first {
+            } else if let reason = reasons.first(where: { !Self.ofTheMachine.contains($0) }) ?? reasons.first {
                 disturbed[reason.rawValue, default: 0] += 1
             }
         }

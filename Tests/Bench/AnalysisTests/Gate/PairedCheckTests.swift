@@ -25,7 +25,7 @@ struct PairedCheckTests {
             .init(
                 catalogue: .all, baseline: .unusable("none"),
                 measure: { _, _ in throw RecordError.notResults(path: "none") },
-                compare: { _, _ in outcome })
+                compare: { _, _ in PairedResult(outcome, records: []) })
         ).report(on: gate)
     }
 

@@ -1,0 +1,41 @@
+import Records
+import Statistics
+
+/// The failed operations of some trials, other than those under planned faults.
+package struct ErrorAccount {
+    private let records: [TrialRecord]
+
+    /// The chance that one side seems to fail more operations, though it doesn't. It is small beside a comparison's
+    /// level, and ten pairs can reach it.
+    private static let level = 0.001
+
+    package init(_ records: [TrialRecord]) { self.records = records.filter(\.plan.faults.isEmpty) }
+
+    private var shares: [Double] {
+        records.map { record in
+            let failed = Double(record.allOperations.errorCount)
+            return failed / max(1, failed + Double(record.allOperations.completed))
+        }
+    }
+
+    /// Whether most trials are invalid for errors that their servers gave.
+    package var isFailing: Bool {
+        2 * records.count { $0.validity.has(.errors) && $0.serverErrors != nil } > records.count
+    }
+
+    /// Whether these trials failed more operations than their partners.
+    func exceeds(_ other: ErrorAccount) -> Bool {
+        let differences = zip(shares, other.shares).map(-)
+        return signedRankTest(differences, alternative: .greater).pValue <= Self.level
+    }
+
+    /// The servers' most frequent error.
+    package var answer: String? {
+        let all = records.flatMap { $0.serverErrors ?? [] }
+        return all.max { $0.count < $1.count }?.text
+    }
+
+    package var words: String {
+        "\(ShiftWords.percent(mean(shares) ?? 0)) of its operations failed" + (answer.map { ": \($0)" } ?? "")
+    }
+}
