@@ -47,7 +47,9 @@ extension GateCheckReader {
             throw file.yaml.unknown(key, valid: ["a", "b"])
         }
         func side(_ name: String) throws(ScenarioError) -> PairedCheck.Side {
-            let text = try file.yaml.word(fields, name).map { NamedFile(Placed($0, at: key.place), of: .systems).text }
+            let text = try file.yaml.word(fields, name).map {
+                NamedFile(Placed($0, at: key.place), of: .systems, prefersOwnFolder: true).text
+            }
             guard let text, let scenario = try scenario(of: text) else {
                 throw ScenarioError("systems needs \(name): with a system or its file", at: key.place)
             }

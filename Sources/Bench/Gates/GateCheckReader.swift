@@ -151,7 +151,7 @@ struct GateCheckReader {
             let isShipped = Distribution.current.scenarios[path.value] != nil
             let full = isShipped || path.value.hasPrefix("/") ? path.value : Self.folder(of: file.path) + path.value
             do throws(ScenarioError) {
-                scenario = try ScenarioFile.read(full)
+                scenario = try ScenarioFile.read(full, prefersOwnFolder: true)
             } catch {
                 throw ScenarioError("\(error)", at: path.place)
             }

@@ -37,7 +37,7 @@ package struct GateFile {
     init(path: String, catalogue: SystemCatalogue) {
         self.path = path
         self.catalogue = catalogue
-        yaml = YAMLFile(path: path)
+        yaml = YAMLFile(path: path, prefersOwnFolder: true)
     }
 
     /// Reads a file from disk, or the shipped gate of that name.

@@ -5,7 +5,13 @@ import Yams
 package struct YAMLFile {
     package let path: String
 
-    package init(path: String) { self.path = path }
+    /// Whether a file that it names is looked for beside it first, and only then in the current folder.
+    package let prefersOwnFolder: Bool
+
+    package init(path: String, prefersOwnFolder: Bool = false) {
+        self.path = path
+        self.prefersOwnFolder = prefersOwnFolder
+    }
 
     /// The file's name without folders and extension.
     package var stem: String {

@@ -11,13 +11,14 @@ package struct NamedFile {
     /// A warning, if both folders have such a file.
     private(set) var doubt: String?
 
-    package init(_ text: Placed<String>, of setting: TrialSetting) {
+    /// - Parameter prefersOwnFolder: whether to search in the other order.
+    package init(_ text: Placed<String>, of setting: TrialSetting, prefersOwnFolder: Bool) {
         self.text = text
         guard let (prefix, path) = Self.parts(of: text.value, setting),
             let folder = Self.folder(for: path, at: text.place),
             let beside = Self.identity(of: folder + path)
         else { return }
-        if let here = Self.identity(of: path) {
+        if let here = Self.identity(of: path), !prefersOwnFolder {
             if here != beside { doubt = "\(text.place): \(path) is taken from the current folder, not from \(folder)" }
         } else {
             self.text.value = prefix + folder + text.value.dropFirst(prefix.count)

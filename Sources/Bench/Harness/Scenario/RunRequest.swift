@@ -30,7 +30,10 @@ package struct RunRequest: Sendable {
                 "'\(system)' is a system and '\(file)' a scenario; name one or the other", at: .commandLine("arguments")
             )
         }
-        scenarios = files.isEmpty ? [try Scenario(flags: [(.systems, arguments)])] : try files.map(ScenarioFile.read)
+        scenarios =
+            files.isEmpty
+            ? [try Scenario(flags: [(.systems, arguments)])]
+            : try files.map { path throws(ScenarioError) in try ScenarioFile.read(path) }
         let workload = try workloads.first.map(WorkloadFile.init(path:))
         for index in scenarios.indices {
             if let workload { try scenarios[index].apply(workload) }
@@ -104,8 +107,8 @@ extension ScenarioFile {
     /// Reads a file from disk, or the shipped scenario of that name.
     ///
     /// - Throws: ``ScenarioError`` if it can't be read or is wrong.
-    package static func read(_ path: String) throws(ScenarioError) -> Scenario {
+    package static func read(_ path: String, prefersOwnFolder: Bool = false) throws(ScenarioError) -> Scenario {
         if let shipped = Distribution.current.scenarios[path] { return try parse(shipped, path: path) }
-        return try parse(try InputFile.text(of: path), path: path)
+        return try parse(try InputFile.text(of: path), path: path, prefersOwnFolder: prefersOwnFolder)
     }
 }

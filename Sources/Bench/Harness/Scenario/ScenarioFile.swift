@@ -26,8 +26,10 @@ package enum ScenarioFile {
     /// Reads a file's text; `path` is used in error messages.
     ///
     /// - Throws: ``ScenarioError`` with line and column.
-    package static func parse(_ text: String, path: String) throws(ScenarioError) -> Scenario {
-        let file = YAMLFile(path: path)
+    package static func parse(_ text: String, path: String, prefersOwnFolder: Bool = false) throws(ScenarioError)
+        -> Scenario
+    {
+        let file = YAMLFile(path: path, prefersOwnFolder: prefersOwnFolder)
         guard text.utf8.count <= largestBytes else {
             throw ScenarioError("the file has more than \(largestBytes) bytes", at: file.start)
         }
@@ -87,7 +89,7 @@ extension YAMLFile {
             let typed = try TypedValues(field, runs: runs(items))
             let isPlain = value.sequence?.map { $0.scalar?.style == .plain } ?? []
             try typed.checkParts(of: field, unquoted: zip(items, isPlain).filter(\.1).map(\.0))
-            let files = typed.texts.map { NamedFile($0, of: field) }
+            let files = typed.texts.map { NamedFile($0, of: field, prefersOwnFolder: prefersOwnFolder) }
             try matrix.set(field, to: files.map(\.text))
             matrix.doubts[field] = typed.doubt ?? files.compactMap(\.doubt).first
         }
