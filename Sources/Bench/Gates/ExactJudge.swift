@@ -7,6 +7,8 @@ import Records
 struct ExactJudge {
     let baseline: BaselineSource
     var toolchain = Toolchain.current
+    /// The command that adds the figures to the baseline.
+    var update = "coordbench baseline update"
 
     /// Returns a finding per condition and subject. A condition without an operation kind applies to every kind.
     ///
@@ -96,12 +98,12 @@ struct ExactJudge {
         _ metric: Metric, _ operation: String, _ subject: String, _ factor: Double
     ) -> Result<Metric.Value, Obstacle> {
         switch baseline {
-        case .unusable(let reason): return .failure(Obstacle(reason))
+        case .unusable(let reason): return .failure(Obstacle("\(reason); to make one, run: \(update)"))
         case .loaded(let baseline):
             guard let figure = baseline.figure(metric, operation: operation, of: subject, isExact: true) else {
                 return .failure(
                     Obstacle(
-                        "the baseline has none for \(subject): 'coordbench baseline update --gate FILE' adds it"))
+                        "the baseline has none for \(subject); to add it, run: \(update)"))
             }
             if metric.isOfToolchain, let built = baseline.toolchain, built != toolchain {
                 let differences = toolchain.difference(from: built).map(\.description).joined(separator: ", ")

@@ -20,6 +20,7 @@ package enum BaselineSource: Sendable {
             return .loaded(try Baseline.load(folder: folder))
         } catch let error as BaselineError {
             if case .damaged = error { throw error }
+            if case .missing(let path) = error { return .unusable("there is no baseline \(path)") }
             return .unusable("\(error)")
         }
     }
@@ -46,6 +47,14 @@ package struct GateRun {
         /// The limits of a trial in quick mode.
         package var quick: QuickLimits?
         package var compare: PairedComparison
+        /// The gate's file, and the baseline's folder if it isn't the usual one. Advice names them.
+        package var paths: (gate: String, baseline: String?) = ("gate.yaml", nil)
+
+        /// The command that adds figures to the baseline.
+        fileprivate func update(_ words: [String]) -> String {
+            "coordbench baseline update "
+                + ShellText.text(of: words + (paths.baseline.map { ["--baseline", $0] } ?? []))
+        }
 
         package init(
             catalogue: SystemCatalogue, baseline: BaselineSource, allocatedBytes: AllocatedBytes? = nil,
@@ -94,7 +103,9 @@ package struct GateRun {
                 interruption: instruments.interruption, memo: audits)
             return CheckReport(
                 name: check.name, kind: .exact,
-                findings: ExactJudge(baseline: instruments.baseline).findings(exact, figures))
+                findings: ExactJudge(
+                    baseline: instruments.baseline, update: instruments.update(["--gate", instruments.paths.gate])
+                ).findings(exact, figures))
         case .stored(let stored):
             let results = try instruments.measure(check.name, stored.scenario)
             let cells = try stored.scenario.map { scenario in
@@ -102,7 +113,10 @@ package struct GateRun {
                 if let quick = instruments.quick { short.shorten(to: quick) }
                 return try Plan([short], catalogue: instruments.catalogue).trials.map(Cell.init)
             }
-            let judge = StoredJudge(baseline: instruments.baseline, host: results.run.host)
+            let usual = Baseline.usualMetrics.compactMap { Metric.named($0)?.name }
+            let more = stored.conditions.filter(\.bound.isReference).map(\.metric.name).filter { !usual.contains($0) }
+            let update = instruments.update([results.path] + more.flatMap { ["--metric", $0] })
+            let judge = StoredJudge(baseline: instruments.baseline, host: results.run.host, update: update)
             let (measured, expected) = (CellTrials.of(try results.complete()), cells ?? [])
             let judged = measured.filter { expected.isEmpty || expected.contains($0.cell) }
             return CheckReport(

@@ -12,6 +12,8 @@ import UserText
 struct StoredJudge {
     let baseline: BaselineSource
     let host: HostFacts?
+    /// The command that adds the figures to the baseline.
+    let update: String
 
     /// A finding for each condition and each cell; cells that were expected and aren't there come last.
     func findings(_ check: StoredCheck, _ cells: [CellTrials], expected: [Cell]) -> [GateFinding] {
@@ -232,7 +234,7 @@ struct StoredJudge {
         guard case .baseline = condition.bound else { return .success(condition.bound) }
         let baseline: Baseline
         switch self.baseline {
-        case .unusable(let reason): return .failure(Obstacle(reason))
+        case .unusable(let reason): return .failure(Obstacle("\(reason); to make one, run: \(update)"))
         case .loaded(let loaded): baseline = loaded
         }
         let fewest = StoredCheck.fewestRepetitions
@@ -245,7 +247,7 @@ struct StoredJudge {
         else {
             return .failure(
                 Obstacle(
-                    "the baseline has no \(condition.leftSide) of this cell: 'coordbench baseline update' adds it"))
+                    "the baseline has no \(condition.leftSide) of this cell; to add it, run: \(update)"))
         }
         if let obstacle = obstacle(baseline, condition.metric, trials) { return .failure(obstacle) }
         guard let repetitions = figure.repetitions, repetitions >= fewest else {

@@ -90,13 +90,13 @@ struct GateCommand: ParsableCommand {
         let comparison = GateComparison(
             base: base, candidate: candidate, folder: place.path, quick: quick, allowsDebugBuild: allowDebug,
             interruption: interruption)
-        let run = GateRun(
-            .init(
-                catalogue: .offered, baseline: try baselineSource(),
-                allocatedBytes: JemallocCounter.allocatedBytes, interruption: interruption, quick: quick,
-                measure: measurement.results,
-                compare: comparison.outcome)
-        )
+        var instruments = GateRun.Instruments(
+            catalogue: .offered, baseline: try baselineSource(),
+            allocatedBytes: JemallocCounter.allocatedBytes, interruption: interruption, quick: quick,
+            measure: measurement.results,
+            compare: comparison.outcome)
+        instruments.paths = (file, baseline)
+        let run = GateRun(instruments)
         let report: GateReport
         var finished: [Int: CheckReport] = [:]
         do {

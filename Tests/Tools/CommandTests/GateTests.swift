@@ -59,7 +59,7 @@ struct GateTests {
                 "checks: [{kind: exact, systems: unreplicated, require: bytes_per_op == baseline}]", in: folder)
             #expect(none.status == 5, "\(none.testDescription)")
             #expect(none.output.contains("INCONCLUSIVE"))
-            #expect(none.output.contains("make one with 'coordbench baseline update'"))
+            #expect(none.output.contains("run: coordbench baseline update --gate"))
         }
     }
 

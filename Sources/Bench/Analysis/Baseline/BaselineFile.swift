@@ -11,7 +11,7 @@ public enum BaselineError: Error, Hashable, Sendable, CustomStringConvertible {
     public var description: String {
         switch self {
         case .missing(let path):
-            "there is no baseline \(path): make one with 'coordbench baseline update' and commit it"
+            "there is no baseline \(path): make one with 'coordbench baseline update results/latest' and commit it"
         case .damaged(let path, let line, let reason):
             "\(path):\(line): \(reason); correct the line, or restore the file from the repository"
         case .otherSchema(let path, let found):

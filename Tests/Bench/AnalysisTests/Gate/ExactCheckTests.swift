@@ -53,7 +53,7 @@ struct ExactCheckTests {
         let other = try report(
             "systems: unreplicated, require: bytes_per_op == baseline", baseline: .loaded(Baseline()))
         #expect(other.outcome == .inconclusive)
-        #expect(other.checks[0].findings[0].reason.contains("--gate FILE"))
+        #expect(other.checks[0].findings[0].reason.contains("--gate gate.yaml"))
     }
 
     @Test("an exact check passes against its own saved baseline, and fails against an altered one")
