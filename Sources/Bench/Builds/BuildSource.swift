@@ -57,6 +57,8 @@ package enum BuildError: Error, Hashable, Sendable, CustomStringConvertible {
     /// A required build tool can't be started.
     case toolMissing(String, reason: String)
     case failed(title: String, log: String, lastLines: String)
+    /// The build command of a system file has failed.
+    case commandFailed(title: String, how: String, lastLines: String)
     case cannotKeep(path: String, reason: String)
     /// The executable runs, but not as a node that this program can drive.
     case incompatible(title: String, reason: String)
@@ -75,6 +77,9 @@ package enum BuildError: Error, Hashable, Sendable, CustomStringConvertible {
         case .toolMissing(let tool, let reason): "can't start \(tool), which builds need: \(reason)"
         case .failed(let title, let log, let lastLines):
             "\(title) doesn't build; the whole output is in \(log), and its end is:\n\(lastLines)"
+        case .commandFailed(let title, let how, let lastLines):
+            "the build of \(title) \(how); "
+                + (lastLines.isEmpty ? "it printed nothing" : "its last output:\n\(lastLines)")
         case .cannotKeep(let path, let reason): "can't keep a build in '\(path)': \(reason)"
         case .incompatible(let title, let reason): "\(title) can't be compared with this program: \(reason)"
         case .interrupted: "stopped while a build was under way; nothing was measured"

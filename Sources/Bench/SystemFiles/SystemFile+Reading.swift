@@ -7,7 +7,8 @@ import Yams
 
 extension SystemFile {
     private static let keys = [
-        "system", "description", "service", "promise", "options", "nodes", "durability", "start", "start-timeout",
+        "system", "description", "service", "promise", "options", "nodes", "durability", "build", "start",
+        "start-timeout",
         "watch-connections",
         "peer-format", "ports", "leader", "client", "network",
     ]
@@ -94,6 +95,7 @@ extension SystemFile {
         }
         durabilities = try top.words("durability", among: Durability.allCases.map(\.rawValue)).compactMap(
             Durability.init)
+        build = try top.text("build")?.value
         start = try top.text("start")?.value
         let watch = try top.word("watch-connections", among: ["true", "false"])
         // A program can gain no rights under the filter.

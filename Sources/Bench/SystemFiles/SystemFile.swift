@@ -83,7 +83,7 @@ package struct SystemFile: Sendable {
     /// The file or the node, as the user named it.
     package let source: String
     /// The folder in which its commands run.
-    package let folder: String
+    package var folder: String
     package let name: String
     /// Where the file has its name.
     package var namePlace = ScenarioPlace.commandLine("--node")
@@ -95,6 +95,8 @@ package struct SystemFile: Sendable {
     package var nodes = 1
     /// The durabilities that it can be started with, the default first; empty if it states none.
     package var durabilities: [Durability] = []
+    /// The shell command that builds the nodes, once before the first starts.
+    package var build: String?
     /// The shell command of a node; nil if the nodes must run already.
     package var start: String?
     package var startNanoseconds = UInt64.seconds(30)

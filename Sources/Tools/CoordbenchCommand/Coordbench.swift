@@ -67,6 +67,7 @@ public nonisolated func runCoordbench(_ systems: SystemCatalogue) -> Never {
         exit(ExitStatus.software.rawValue)
     }
     offered.withLock { $0 = systems }
+    systems.files?.onBuild { Terminal.note($0) }
     // If a standard descriptor were closed, the next file or socket would get its number and be used in its place.
     for descriptor in STDIN_FILENO...STDERR_FILENO where fcntl(descriptor, F_GETFD) < 0 {
         _ = open("/dev/null", O_RDWR)

@@ -1,3 +1,6 @@
+import Records
+import LoadGeneration
+import Builds
 import InputFiles
 import Synchronization
 import SystemFiles
@@ -6,6 +9,10 @@ import SystemFiles
 package final class SystemFileShelf: Sendable {
     private let describe: @Sendable (SystemFile) throws(ScenarioError) -> OutsideEntry
     private let entries = Mutex<[String: CatalogueEntry]>([:])
+    private let files = Mutex<[String: SystemFile]>([:])
+    /// The files whose build has run.
+    private let built = Mutex<Set<String>>([])
+    private let note = Mutex<@Sendable (String) -> Void>({ _ in })
 
     /// - Parameter describe: gives a file its deployment and its driver.
     package init(describe: @escaping @Sendable (SystemFile) throws(ScenarioError) -> OutsideEntry) {
@@ -21,10 +28,32 @@ package final class SystemFileShelf: Sendable {
                 "coordbench has a system '\(file.name)' of its own; write another name, such as system: my-\(file.name)",
                 at: file.namePlace)
         }
+        return try put(file)
+    }
+
+    private func put(_ file: SystemFile) throws(ScenarioError) -> CatalogueEntry {
         var entry = CatalogueEntry(try describe(file))
-        entry.file = source
-        entries.withLock { $0[source] = entry }
+        entry.file = file.source
+        entries.withLock { $0[file.source] = entry }
+        files.withLock { $0[file.source] = file }
         return entry
+    }
+
+    /// Sets who is told that a build begins.
+    package func onBuild(_ tell: @escaping @Sendable (String) -> Void) { note.withLock { $0 = tell } }
+
+    /// Runs the build of each file whose nodes the trials start, unless it has run.
+    ///
+    /// - Parameter title: names the files in messages, in place of their paths.
+    package func build(for trials: [PlannedTrial], title: String? = nil, _ interruption: Interruption) throws {
+        for source in trials.filter(\.connect.isEmpty).compactMap(\.systemFile).uniqued() {
+            guard let file = files.withLock({ $0[source] }), let command = file.build,
+                !built.withLock({ $0.contains(source) })
+            else { continue }
+            note.withLock { $0("building \(title ?? source)") }
+            try BuildCommand.run(command, in: file.folder, title: title ?? source, interruption)
+            built.withLock { _ = $0.insert(source) }
+        }
     }
 
     /// The one file so far whose system has this name.

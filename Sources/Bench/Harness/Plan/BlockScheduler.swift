@@ -49,13 +49,14 @@ package final class BlockScheduler {
         self.environment.job = catalogue.job
     }
 
-    /// Makes a folder for the servers' data, and measures the machine. The caller must call ``close()``.
+    /// Builds the servers, makes a folder for their data, and measures the machine. The caller must call ``close()``.
     ///
     /// - Parameter trials: trials like those to come.
     package convenience init(
         for trials: [PlannedTrial], in folder: String, catalogue: SystemCatalogue, executable: String,
         allocations: AllocationCounter, _ interruption: Interruption
     ) throws {
+        try catalogue.files?.build(for: trials, interruption)
         let data = try DataFolder(in: folder)
         let environment: TrialEnvironment
         do {

@@ -15,4 +15,16 @@ struct RepositoryGateTests {
             """)
         result.expect(status: 64, error: "change/mine.yaml")
     }
+
+    @Test("a build that fails is named with the end of its output")
+    func failedBuild() async throws {
+        let result = try await Command.script(
+            """
+            coordbench init http
+            echo 'build: echo no such header; false; true' >>mine.yaml
+            coordbench run mine.yaml
+            """)
+        result.expect(status: 69, error: "the build of mine.yaml ended with exit code 1")
+        #expect(result.errors.contains("no such header"))
+    }
 }
