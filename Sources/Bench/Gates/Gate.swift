@@ -10,6 +10,10 @@ package struct Gate: Sendable {
     /// A description of one or two lines.
     package var summary: String
     package var checks: [PlannedCheck]
+
+    package var pairedChecks: [PairedCheck] {
+        checks.compactMap { if case .paired(let paired) = $0.subject { paired } else { nil } }
+    }
 }
 
 /// One check of a gate.
@@ -100,10 +104,13 @@ package struct PairedCheck: Sendable {
     /// The length of the comparison, excluding builds; five minutes by default.
     package var length = PairedDesign.Length.time(nanoseconds: 300_000_000_000)
 
+    /// Whether the sides are two versions of the project whose system files the trials name.
+    package var comparesVersions = false
+
     package typealias Side = (name: String, scenario: Scenario)
 
     /// Whether the sides are two builds of coordbench.
-    package var comparesBuilds: Bool { servers == nil && systems == nil }
+    package var comparesBuilds: Bool { servers == nil && systems == nil && !comparesVersions }
 
     /// The metrics that are compared unless the file names others.
     package static let usualMetrics = ["throughput_per_s", "latency_p50_ns", "latency_p99_ns"]

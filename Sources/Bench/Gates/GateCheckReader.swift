@@ -131,6 +131,11 @@ struct GateCheckReader {
             check.options.margins[metric.name] = ComparisonOptions().margin
         }
         check.options.resolutions = try shares("resolution", of: metrics)
+        if servers == nil, systems == nil {
+            check.comparesVersions = try Plan([scenario], catalogue: file.catalogue).trials.allSatisfy {
+                $0.systemFile != nil
+            }
+        }
         if let length = try length() { check.length = length }
         return check
     }

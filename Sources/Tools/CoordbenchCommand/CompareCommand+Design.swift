@@ -1,3 +1,4 @@
+import LoadGeneration
 import Builds
 import Harness
 import InputFiles
@@ -35,7 +36,7 @@ struct PairedRequest {
             let trials = try plan(of: subjects)
             return try PairedDesign(
                 a: side("\(builds.a)"), trials, b: side("\(builds.b)"), trials, length: try length(),
-                seed: trials.first?.seed ?? 1, comparesBuilds: true)
+                seed: trials.first?.seed ?? 1, comparesBuilds: trials.contains { $0.systemFile == nil })
         }
         if fields.contains(where: { $0.field == .connect && !$0.values.isEmpty }) { return try besideServer() }
         guard subjects.count == 2 else {
@@ -109,11 +110,21 @@ struct PairedRequest {
             length: try length(), seed: trials.first?.seed ?? 1)
     }
 
+    /// Builds both versions of a user's project, and stores their files in the design. They last as long as the result.
+    func buildProject(_ design: inout PairedDesign, _ interruption: Interruption) throws -> ProjectVersions? {
+        guard let builds, !design.comparesBuilds else { return nil }
+        let versions = try ProjectVersions(base: builds.a, change: builds.b, in: ".", .offered, interruption)
+        try versions.check(design.cells.map(\.b))
+        try design.take(versions.change, of: versions, as: .b, interruption)
+        try design.take(versions.base, of: versions, as: .a, interruption)
+        return versions
+    }
+
     /// Builds both sides and stores their executables in the design.
     ///
     /// - Throws: `BuildError`.
     func build(_ design: inout PairedDesign, in workshop: BuildWorkshop) throws(BuildError) {
-        guard let builds else { return }
+        guard let builds, design.comparesBuilds else { return }
         let trials = design.cells.map(\.a)
         design.a = try Self.builtSide(builds.a, for: trials, in: workshop)
         design.b = try Self.builtSide(builds.b, for: trials, in: workshop)

@@ -29,6 +29,7 @@ struct CompareCommand: ParsableCommand {
 
             Compare two builds on one system or scenario file. This program generates the load for both.
 
+              coordbench compare mine.yaml --a git:main
               coordbench compare raft --a git:HEAD~1 --b current
               coordbench compare raft --a ./coordbench-old --b ../work-tree
 
@@ -45,6 +46,7 @@ struct CompareCommand: ParsableCommand {
     var subjects: [String] = []
 
     @Option(
+        name: [.long, .customLong("base")],
         help: ArgumentHelp(
             "The base build: current, git:REV, a folder with sources or a program.", valueName: "build"))
     var a: String?
@@ -145,8 +147,9 @@ struct CompareCommand: ParsableCommand {
         let workshop = BuildWorkshop(
             repository: ".", executable: Terminal.executable, interruption: interruption, note: { Terminal.note($0) })
         try request.build(&design, in: workshop)
+        let versions = try request.buildProject(&design, interruption)
+        defer { withExtendedLifetime((watch, versions)) {} }
         try measure(design, options, interruption)
-        withExtendedLifetime(watch) {}
     }
 
     /// Handles a comparison that is too short for a verdict: prompts the user, or fails with advice in a script.

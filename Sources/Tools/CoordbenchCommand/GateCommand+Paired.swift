@@ -15,6 +15,7 @@ struct GateComparison {
     let quick: QuickLimits?
     let allowsDebugBuild: Bool
     let interruption: Interruption
+    var versions: ProjectVersions?
 
     /// Runs a paired comparison of the two sides, and saves its records and report in a folder named after the check.
     func outcome(_ name: String, _ check: PairedCheck) throws -> PairedResult {
@@ -47,6 +48,11 @@ struct GateComparison {
         if design.comparesBuilds {
             design.a = try PairedRequest.builtSide(sources.base, for: trials, in: workshop)
             design.b = try PairedRequest.builtSide(sources.new, for: trials, in: workshop)
+        }
+        if check.comparesVersions, let versions {
+            try versions.check(trials)
+            try design.take(versions.change, of: versions, as: .b, interruption)
+            try design.take(versions.base, of: versions, as: .a, interruption)
         }
         let place = "\(folder)/\(GateMeasurement.folderName(name))"
         var paired = PairedRun(

@@ -1,3 +1,4 @@
+import Builds
 import Analysis
 import ArgumentParser
 import Gates
@@ -14,8 +15,8 @@ struct GateCommand: ParsableCommand {
         abstract: "Runs the checks in a gate file to decide whether a change may be merged.",
         discussion: """
             A gate file lists checks of three kinds, from most to least reliable: exact (simulator figures, identical \
-            on every machine and in every run), paired (two builds of coordbench, or two servers that your commands \
-            start, interleaved on one machine) and stored (a new run compared with a stored baseline or fixed bounds). \
+            on every machine and in every run), paired (a change and its base, \
+            interleaved on one machine) and stored (a new run compared with a stored baseline or fixed bounds). \
             Documentation/reference/gate-file.md describes the format.
 
               coordbench gate protocols
@@ -41,7 +42,7 @@ struct GateCommand: ParsableCommand {
         help: "The build to compare with, for paired checks: git:REVISION, a folder with the sources, or path:FILE.")
     var base: String?
 
-    @Option(help: "The build under test, for paired checks. Defaults to this program.")
+    @Option(help: "The build under test, for paired checks. Defaults to the work tree, or to this program.")
     var candidate: String?
 
     @Option(help: "Use these results for stored checks instead of measuring.", completion: .directory)
@@ -87,19 +88,20 @@ struct GateCommand: ParsableCommand {
         let measurement = GateMeasurement(
             folder: place.path, results: results, quick: quick, interruption: interruption,
             allowsEviction: eviction.allowEviction)
-        let comparison = GateComparison(
+        var comparison = GateComparison(
             base: base, candidate: candidate, folder: place.path, quick: quick, allowsDebugBuild: allowDebug,
             interruption: interruption)
         var instruments = GateRun.Instruments(
             catalogue: .offered, baseline: try baselineSource(),
             allocatedBytes: JemallocCounter.allocatedBytes, interruption: interruption, quick: quick,
             measure: measurement.results,
-            compare: comparison.outcome)
+            compare: { try comparison.outcome($0, $1) })
         instruments.paths = (file, baseline)
         let run = GateRun(instruments)
         let report: GateReport
         var finished: [Int: CheckReport] = [:]
         do {
+            comparison.versions = try versions(for: gate, interruption)
             report = try run.report(on: gate) { finished[$0] = $1 }
         } catch {
             // CI publishes the folder that it named, which must not keep an earlier pass.
@@ -128,6 +130,23 @@ struct GateCommand: ParsableCommand {
             })
     }
 
+    /// The versions of the user's project; nil if no check compares them. The usual base is a folder beside the gate.
+    private func versions(for gate: Gate, _ interruption: Interruption) throws -> ProjectVersions? {
+        guard gate.pairedChecks.contains(where: \.comparesVersions) else { return nil }
+        let folder = file.lastIndex(of: "/").map { String(file[...$0]) } ?? "./"
+        let source = try BuildSource(parsing: base ?? "path:\(folder)base")
+        var root = folder
+        if base != nil, case .path(let path) = source {
+            guard AtomicFile.exists("\(path)/.") else {
+                throw ScenarioError(
+                    "there is no folder '\(path)'; for a revision, write git:\(path)", at: .commandLine("--base"))
+            }
+            root = "."
+        }
+        return try ProjectVersions(
+            base: source, change: try BuildSource(parsing: candidate ?? "current"), in: root, .offered, interruption)
+    }
+
     private func baselineSource() throws -> BaselineSource {
         guard baseline == nil, GateFile.isShipped(file), let text = Distribution.current.baseline else {
             return try BaselineSource.read(folder: baseline ?? Baseline.usualFolder)
@@ -138,9 +157,7 @@ struct GateCommand: ParsableCommand {
     /// Rejects missing options before anything is measured. One CI workflow serves any gate, so it may name builds
     /// that aren't needed.
     private func refuse(_ gate: Gate) throws {
-        let comparesBuilds = gate.checks.contains {
-            if case .paired(let paired) = $0.subject { paired.comparesBuilds } else { false }
-        }
+        let comparesBuilds = gate.pairedChecks.contains { $0.comparesBuilds || $0.comparesVersions }
         if !comparesBuilds, let flag = base != nil ? "--base" : candidate != nil ? "--candidate" : nil {
             Terminal.note("note: \(flag) isn't used, since no check in the gate compares builds of coordbench")
         }

@@ -39,6 +39,16 @@ package final class SystemFileShelf: Sendable {
         return entry
     }
 
+    /// The files that have been read.
+    var all: [SystemFile] { files.withLock { Array($0.values) } }
+
+    /// Lets a file's commands run in another folder from now on.
+    func move(_ file: SystemFile, to folder: String) throws(ScenarioError) {
+        var moved = file
+        moved.folder = folder
+        _ = try put(moved)
+    }
+
     /// Sets who is told that a build begins.
     package func onBuild(_ tell: @escaping @Sendable (String) -> Void) { note.withLock { $0 = tell } }
 

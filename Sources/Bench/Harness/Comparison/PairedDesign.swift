@@ -177,8 +177,7 @@ package enum PairedDesignError: Error, Hashable, Sendable, CustomStringConvertib
             "a search for the highest rate can't take turns; find it for each with 'coordbench run --find-max', and "
                 + "compare at a rate that both sustain"
         case .systemFile(let file):
-            "a build of coordbench doesn't change \(file); name the two system files: coordbench compare base/\(file) "
-                + "\(file), or in a gate systems: {a: …, b: …}"
+            "a build of coordbench doesn't change \(file); compare system files and coordbench's own systems separately"
         case .noProcesses(let line):
             "\(line) runs inside of coordbench itself, so two builds of it can't be compared side by side; "
                 + "run each build with --repetitions 10 and compare the folders"

@@ -27,4 +27,36 @@ struct RepositoryGateTests {
         result.expect(status: 69, error: "the build of mine.yaml ended with exit code 1")
         #expect(result.errors.contains("no such header"))
     }
+
+    /// A repository whose server is built. Each build notes its version outside of it.
+    private static let project = """
+        export TMPDIR=$PWD/temporary LOG=$PWD/log
+        mkdir temporary
+        coordbench init http project >/dev/null
+        cd project
+        commit() { git add "$@" && git -c user.name=t -c user.email=t@localhost commit -qm "$*"; }
+        git init -q
+        mv server.py source.py
+        commit source.py
+        sed -i 's/^nodes: 3/nodes: 1/' mine.yaml
+        echo 'build: cp source.py server.py; cat version >>"$LOG"' >>mine.yaml
+        echo 'checks: [{kind: paired, trials: {systems: mine.yaml, key-count: 4, clients: 2}}]' >gate.yaml
+        echo old >version
+        commit .
+        echo new >version
+
+        """
+
+    @Test("the base is checked out, both sides are built, and the repository stays as it was")
+    func revision() async throws {
+        let result = try await Command.script(
+            Self.project + """
+                state() { find . -type f -exec cksum {} + | sort; }
+                before=$(state)
+                coordbench gate gate.yaml --base git:HEAD --output ../out >&2
+                echo $? $(sort ../log) $(ls ../temporary)
+                [ "$before" = "$(state)" ]
+                """)
+        #expect(result.status == 0 && result.output == "5 new old\n", "\(result.testDescription)")
+    }
 }
