@@ -28,6 +28,8 @@ package struct PlannedCheck: Sendable {
     package var name: String
     package var place: ScenarioPlace
     package var subject: Subject
+    /// Whether only a violation in it stops the gate.
+    package var onlyWarns = false
 
     /// The load that the check measures, if any.
     package var scenario: Scenario? {
@@ -106,6 +108,9 @@ package struct PairedCheck: Sendable {
 
     /// Whether the sides are two versions of the project whose system files the trials name.
     package var comparesVersions = false
+
+    /// Whether the change is judged alone if the base is missing or broken.
+    package var excusesBase = false
 
     package typealias Side = (name: String, scenario: Scenario)
 

@@ -53,6 +53,15 @@ extension GateCheckReader {
         return .blocks(count)
     }
 
+    /// Whether a key says `warn` and not `block`, which is the default.
+    func warns(_ key: String) throws(ScenarioError) -> Bool {
+        guard let text = try single(key) else { return false }
+        guard ["warn", "block"].contains(text.value) else {
+            throw ScenarioError("\(key) can't be '\(text.value)': warn or block", at: text.place)
+        }
+        return text.value == "warn"
+    }
+
     func seeds() throws(ScenarioError) -> ClosedRange<UInt64>? {
         guard let text = try single("seeds") else { return nil }
         let parts = text.value.split(separator: "..", omittingEmptySubsequences: false).map { UInt64($0) }

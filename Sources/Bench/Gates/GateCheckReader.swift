@@ -8,11 +8,11 @@ import Yams
 /// Reads one entry of a gate file's `checks`.
 struct GateCheckReader {
     static let keys: [GateCheck.Kind: [String]] = [
-        .exact: ["name", "kind", "require", "systems", "nodes", "seeds", "operations"],
-        .stored: ["name", "kind", "require", "scenario", "trials"],
+        .exact: ["name", "kind", "require", "systems", "nodes", "seeds", "operations", "on-failure"],
+        .stored: ["name", "kind", "require", "scenario", "trials", "on-failure"],
         .paired: [
             "name", "kind", "scenario", "trials", "servers", "systems", "metrics", "margin", "resolution", "budget",
-            "blocks",
+            "blocks", "on-broken-base", "on-failure",
         ],
     ]
 
@@ -36,7 +36,9 @@ struct GateCheckReader {
             case .stored: .stored(try stored())
             case .paired: .paired(try paired())
             }
-        return PlannedCheck(name: try file.yaml.word(pairs, "name") ?? kind.rawValue, place: place, subject: subject)
+        return PlannedCheck(
+            name: try file.yaml.word(pairs, "name") ?? kind.rawValue, place: place, subject: subject,
+            onlyWarns: try warns("on-failure"))
     }
 
     func kind() throws(ScenarioError) -> GateCheck.Kind {
@@ -135,6 +137,10 @@ struct GateCheckReader {
             check.comparesVersions = try Plan([scenario], catalogue: file.catalogue).trials.allSatisfy {
                 $0.systemFile != nil
             }
+        }
+        check.excusesBase = try warns("on-broken-base")
+        guard !check.excusesBase || check.comparesVersions || systems != nil else {
+            throw ScenarioError("on-broken-base needs system files, as in trials: {systems: mine.yaml}", at: place)
         }
         if let length = try length() { check.length = length }
         return check

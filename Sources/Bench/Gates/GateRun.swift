@@ -88,7 +88,8 @@ package struct GateRun {
             gate.checks.indices.filter { gate.checks[$0].kind == .exact }
             + gate.checks.indices.filter { gate.checks[$0].kind != .exact }
         for index in order {
-            let check = try report(on: gate.checks[index])
+            var check = try report(on: gate.checks[index])
+            if gate.checks[index].onlyWarns { check.onlyWarns = true }
             reports[index] = check
             finished(index, check)
         }
@@ -123,7 +124,15 @@ package struct GateRun {
                 name: check.name, kind: .stored, findings: judge.findings(stored, measured, expected: expected),
                 notes: judge.notes(stored), invalidTrials: InvalidTrials(judged.flatMap(\.records)).words)
         case .paired(let paired):
-            let result = try instruments.compare(check.name, paired)
+            let result: PairedResult
+            do {
+                result = try instruments.compare(check.name, paired)
+            } catch let broken as BrokenBase {
+                return try reportOnChangeAlone(check, paired, because: broken.reason)
+            }
+            if paired.excusesBase, let flaw = result.flawOfBaseAlone {
+                return try reportOnChangeAlone(check, paired, because: flaw)
+            }
             let outcome = result.outcome
             let commands = (paired.servers.map { [$0.a, $0.b] } ?? []).map {
                 "The server of \($0.title): \(Credentials.hidden(in: $0.text).split(whereSeparator: \.isNewline).joined(separator: " "))"
@@ -133,5 +142,19 @@ package struct GateRun {
                 notes: commands + outcome.notes,
                 invalidTrials: outcome.invalidTrials)
         }
+    }
+
+    /// Without a base, the change must still be correct under the check's load.
+    private func reportOnChangeAlone(_ check: PlannedCheck, _ paired: PairedCheck, because reason: String) throws
+        -> CheckReport
+    {
+        let correct = try Threshold(parsing: "verdict == correct", for: .require)
+        let stored = StoredCheck(scenario: paired.systems?.b.scenario ?? paired.scenario, conditions: [correct])
+        var report = try report(
+            on: PlannedCheck(name: check.name + " alone", place: check.place, subject: .stored(stored)))
+        report.name = check.name
+        report.kind = .paired
+        report.brokenBase = reason
+        return report
     }
 }

@@ -52,8 +52,9 @@ struct GateComparison {
         if check.comparesVersions, let versions {
             try versions.check(trials)
             try design.take(versions.change, of: versions, as: .b, interruption)
-            try design.take(versions.base, of: versions, as: .a, interruption)
         }
+        try SystemCatalogue.offered.files?.build(for: design.cells.map(\.b), interruption)
+        try prepareBase(of: check, in: &design)
         let place = "\(folder)/\(GateMeasurement.folderName(name))"
         var paired = PairedRun(
             design: design, catalogue: .offered, folder: place,
@@ -63,6 +64,10 @@ struct GateComparison {
         paired.isDecided = { [options] in Comparison.isDecided($0, options: options) }
         let run = try paired.run(interruption: interruption, progress: CompareProgress(isShown: Terminal.showsProgress))
         if let failure = run.failure {
+            let isChangeSound = run.results.records.allSatisfy { $0.plan.pairing?.arm != .b || $0.verdict.isCorrect }
+            if check.excusesBase, failure.trial.pairing?.arm != .b, isChangeSound, try failsAlone(failure.trial) {
+                throw BrokenBase("the base doesn't run: \(failure.error)")
+            }
             guard design.comparesBuilds else { throw failure.error }
             let arm = failure.trial.pairing?.arm ?? .a
             throw BuildError.incompatible(title: design.side(of: arm).label, reason: "\(failure.error)")
@@ -74,6 +79,30 @@ struct GateComparison {
         }
         try ComparisonReport.write(outcome, to: place)
         return PairedResult(outcome, records: run.results.records)
+    }
+
+    /// Finds and builds the base's system files.
+    private func prepareBase(of check: PairedCheck, in design: inout PairedDesign) throws {
+        do {
+            if check.comparesVersions, let versions {
+                try design.take(versions.base, of: versions, as: .a, interruption)
+            }
+            try SystemCatalogue.offered.files?.build(for: design.cells.map(\.a), interruption)
+        } catch let error where !interruption.isRequested {
+            let isUnnamed = base == nil && check.comparesVersions && error is ScenarioError
+            let reason = "\(error)" + (isUnnamed ? "; name the base, as in --base git:main" : "")
+            if check.excusesBase { throw BrokenBase(reason) }
+            throw isUnnamed ? ScenarioError(reason, at: .commandLine("gate")) : error
+        }
+    }
+
+    /// Whether a trial also fails by itself. Otherwise the sides were in each other's way, as with a fixed port.
+    private func failsAlone(_ trial: PlannedTrial) throws -> Bool {
+        let scheduler = try BlockScheduler(
+            for: [trial], in: folder, catalogue: .offered, executable: Terminal.executable, allocations: .unavailable,
+            interruption)
+        defer { scheduler.close() }
+        return (try? scheduler.record(of: scheduler.member(trial))) == nil && !interruption.isRequested
     }
 
     /// The check's trials, once each: blocks repeat them.

@@ -45,7 +45,7 @@ public struct CellComparison: Sendable, Codable, Hashable {
     /// The finding in a sentence or two.
     public var sentence: String
 
-    var hasRegressed: Bool { errors != nil || shifts.contains { $0.verdict == .regressed } }
+    package var hasRegressed: Bool { errors != nil || shifts.contains { $0.verdict == .regressed } }
 
     /// Creates the comparison of a cell.
     public init(

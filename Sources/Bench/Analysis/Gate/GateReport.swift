@@ -69,6 +69,10 @@ public struct CheckReport: Sendable, Codable {
     public var notes: [String] = []
     /// How many of the trials behind the findings aren't valid, and why; nil if all are valid.
     package var invalidTrials: String?
+    /// True if only a violation in it stops the gate; otherwise nil.
+    package var onlyWarns: Bool?
+    /// Why a paired check has judged the change alone; nil if it has compared it.
+    package var brokenBase: String?
 
     /// Creates the results of a check.
     public init(
@@ -83,6 +87,20 @@ public struct CheckReport: Sendable, Codable {
 
     /// The worst outcome among the findings; inconclusive if there are none.
     public var outcome: GateOutcome { findings.map(\.outcome).max() ?? .inconclusive }
+
+    /// Whether a finding is only a warning in this check.
+    package func excuses(_ outcome: GateOutcome) -> Bool {
+        onlyWarns == true && [.failed, .inconclusive].contains(outcome)
+    }
+
+    /// The outcome that counts for the gate.
+    fileprivate var effect: GateOutcome { excuses(outcome) ? .passed : outcome }
+
+    /// What a reader of a pass must know about this check.
+    package var warning: String? {
+        if excuses(outcome) { return "'\(name)' \(outcome == .failed ? "failed" : "is inconclusive")" }
+        return brokenBase == nil ? nil : "'\(name)' had no working base, so nothing was compared"
+    }
 
     /// The findings that aren't passes, the worst first.
     public var objections: [GateFinding] {
@@ -113,7 +131,7 @@ public struct GateReport: Sendable, Codable {
         self.gate = gate
         self.summary = summary
         self.checks = checks
-        outcome = checks.map(\.outcome).max() ?? .inconclusive
+        outcome = checks.map(\.effect).max() ?? .inconclusive
     }
 
     /// Names the checks that rest on trials that aren't valid, after a space; empty if there are none.
@@ -124,12 +142,16 @@ public struct GateReport: Sendable, Codable {
     /// The outcome in a sentence.
     public var sentence: String {
         func list(_ outcome: GateOutcome) -> String {
-            let names = checks.filter { $0.outcome == outcome }.map { "'\($0.name)'" }
+            let names = checks.filter { $0.effect == outcome }.map { "'\($0.name)'" }
             return names.joined(separator: ", ")
         }
         let conditions = checks.reduce(0) { $0 + $1.findings.count }
         switch outcome {
         case .passed:
+            let warnings = checks.compactMap(\.warning)
+            guard warnings.isEmpty else {
+                return "\(gate): passed with a warning: \(warnings.joined(separator: "; "))."
+            }
             let all = conditions == 1 ? "the one condition" : "all \(conditions) conditions"
             return "\(gate): passed; \(all) of \(checks.count) \(checks.count == 1 ? "check" : "checks") "
                 + "\(conditions == 1 ? "holds" : "hold")." + reservation

@@ -9,7 +9,7 @@ public enum JUnitReport {
     /// The report as JUnit XML.
     public static func text(of report: GateReport) -> String {
         let suites = report.checks.map {
-            (name: XMLText.escaped($0.name), findings: findings(of: $0), notes: $0.remarks)
+            (name: XMLText.escaped($0.name), findings: findings(of: $0), notes: $0.remarks + warnings(of: $0))
         }
         var names: Set<String> = []
         var lines = ["<?xml version=\"1.0\" encoding=\"UTF-8\"?>"]
@@ -29,12 +29,18 @@ public enum JUnitReport {
 
     /// A check without findings is inconclusive, which a suite without cases would hide.
     private static func findings(of check: CheckReport) -> [GateFinding] {
-        guard check.findings.isEmpty else { return check.findings }
+        guard check.findings.isEmpty else { return check.findings.filter { !check.excuses($0.outcome) } }
         return [
             GateFinding(
                 subject: check.name, condition: "there is something to judge", outcome: .inconclusive,
                 reason: "nothing was judged")
         ]
+    }
+
+    /// A CI server would fail the job for a failed case, so warnings are only output.
+    private static func warnings(of check: CheckReport) -> [String] {
+        let reasons = check.findings.filter { check.excuses($0.outcome) }.map(\.reason)
+        return (reasons + [check.brokenBase].compactMap(\.self)).map { "warning: \($0)" }
     }
 
     private static func counts(_ findings: [GateFinding]) -> String {

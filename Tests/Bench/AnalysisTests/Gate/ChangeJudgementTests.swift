@@ -65,4 +65,23 @@ struct ChangeJudgementTests {
             })
         #expect(try GateFixtures.report(on: gate, results).outcome == (areTimeouts ? .inconclusive : .failed))
     }
+
+    private static func violate(_ record: inout TrialRecord) { record.verdicts[0].verdict = GateFixtures.violation }
+
+    @Test("a base with a bug needn't block its mend, but the change must be correct")
+    func brokenBase() throws {
+        let warn = "on-broken-base: warn"
+        #expect(try report(arms: [.a], Self.violate).outcome == .violated)
+        #expect(try report(warn, arms: [.a], Self.violate).sentence.contains("passed with a warning"))
+        #expect(try report(warn, arms: [.a, .control]) { Self.fail(0.2, in: &$0) }.outcome == .passed)
+        #expect(try report(warn, arms: [.a, .b], Self.violate).outcome == .violated)
+        #expect(try report(warn, arms: [.a], alone: GateFixtures.violation, Self.violate).outcome == .violated)
+    }
+
+    @Test("a check that only warns still stops a violation")
+    func warning() throws {
+        let failing = try report("on-failure: warn", arms: [.b]) { Self.fail(0.2, in: &$0) }
+        #expect(failing.outcome == .passed && failing.sentence.hasSuffix("warning: 'paired' failed."))
+        #expect(try report("on-failure: warn", arms: [.b], Self.violate).outcome == .violated)
+    }
 }

@@ -59,4 +59,19 @@ struct RepositoryGateTests {
                 """)
         #expect(result.status == 0 && result.output == "5 new old\n", "\(result.testDescription)")
     }
+
+    @Test("a base without the system file blocks unless the gate excuses it, and a mistyped base always does")
+    func missingBase() async throws {
+        let result = try await Command.script(
+            Self.project + """
+                gate() { coordbench gate gate.yaml --base $1 --output ../out >&2; echo $?; }
+                gate git:HEAD~1
+                sed -i 's/kind: paired/&, on-broken-base: warn/' gate.yaml
+                gate git:mian
+                gate main
+                gate git:HEAD~1 >/dev/null
+                grep -c brokenBase ../out/gate.json
+                """)
+        #expect(result.output == "64\n69\n64\n1\n", "\(result.testDescription)")
+    }
 }
