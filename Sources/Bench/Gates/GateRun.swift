@@ -120,9 +120,11 @@ package struct GateRun {
             let judge = StoredJudge(baseline: instruments.baseline, host: results.run.host, update: update)
             let (measured, expected) = (CellTrials.of(try results.complete()), cells ?? [])
             let judged = measured.filter { expected.isEmpty || expected.contains($0.cell) }
-            return CheckReport(
+            var report = CheckReport(
                 name: check.name, kind: .stored, findings: judge.findings(stored, measured, expected: expected),
                 notes: judge.notes(stored), invalidTrials: InvalidTrials(judged.flatMap(\.records)).words)
+            report.trials = judged.flatMap(\.records)
+            return report
         case .paired(let paired):
             let result: PairedResult
             do {
@@ -137,10 +139,12 @@ package struct GateRun {
             let commands = (paired.servers.map { [$0.a, $0.b] } ?? []).map {
                 "The server of \($0.title): \(Credentials.hidden(in: $0.text).split(whereSeparator: \.isNewline).joined(separator: " "))"
             }
-            return CheckReport(
+            var report = CheckReport(
                 name: check.name, kind: .paired, findings: PairedJudge.findings(paired, result),
-                notes: commands + outcome.notes,
+                notes: ["A is \(outcome.a), and B is \(outcome.b)."] + commands + outcome.notes,
                 invalidTrials: outcome.invalidTrials)
+            report.trials = result.change + result.base
+            return report
         }
     }
 
@@ -155,6 +159,9 @@ package struct GateRun {
         report.name = check.name
         report.kind = .paired
         report.brokenBase = reason
+        if let errors = PairedResult.errors(of: report.trials) {
+            report.findings.append(.errors(errors, of: "the change"))
+        }
         return report
     }
 }

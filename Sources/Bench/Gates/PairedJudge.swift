@@ -10,7 +10,7 @@ enum PairedJudge {
         var findings = outcome.cells.flatMap { self.findings(check, $0) }
         if let errors = outcome.cells.compactMap(\.errors).first ?? PairedResult.errors(of: result.change) {
             findings.append(
-                GateFinding(subject: outcome.b, condition: "operations succeed", outcome: .failed, reason: errors))
+                .errors(errors, of: outcome.b))
         }
         func add(_ kind: GateOutcome) {
             findings.append(
@@ -63,5 +63,11 @@ enum PairedJudge {
         case .changed, .improved, .noChangeShown: .passed
         case .inconclusive: .inconclusive
         }
+    }
+}
+
+extension GateFinding {
+    static func errors(_ words: String, of subject: String) -> GateFinding {
+        GateFinding(subject: subject, condition: "operations succeed", outcome: .failed, reason: words)
     }
 }

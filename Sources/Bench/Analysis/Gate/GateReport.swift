@@ -73,6 +73,12 @@ public struct CheckReport: Sendable, Codable {
     package var onlyWarns: Bool?
     /// Why a paired check has judged the change alone; nil if it has compared it.
     package var brokenBase: String?
+    /// The trials behind the findings. They are stored in the check's own folder.
+    package var trials: [TrialRecord] = []
+
+    private enum CodingKeys: String, CodingKey {
+        case name, kind, findings, notes, invalidTrials, onlyWarns, brokenBase
+    }
 
     /// Creates the results of a check.
     public init(

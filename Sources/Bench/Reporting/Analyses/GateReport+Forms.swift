@@ -37,35 +37,24 @@ extension GateReport {
     /// The maximum number of objections listed per check, to keep the summary short.
     private static var mostObjections: Int { 30 }
 
-    /// Whether the gate passed on trials that aren't valid.
-    private var isDoubtful: Bool { outcome == .passed && checks.contains { $0.invalidTrials != nil } }
+    /// Whether the gate passed with a warning, or on trials that aren't valid.
+    private var isDoubtful: Bool { outcome == .passed && checks.contains { $0.invalidTrials ?? $0.warning != nil } }
 
     /// The verdict, a table of the checks, and the findings that prevent a pass.
     var document: Document {
         Document(
             title: "Gate: \(gate)",
             blocks: [.sentences([Sentence(text: sentence, tone: isDoubtful ? .doubt : outcome.tone)])]
-                + (summary.isEmpty ? [] : [.paragraph(summary)])
-                + [
-                    .table(
-                        Table(
-                            columns: [
-                                Table.Column(title: "check"), Table.Column(title: "kind", priority: 1),
-                                Table.Column(title: "conditions that hold", isNumber: true, priority: 2),
-                                Table.Column(title: "outcome"),
-                            ],
-                            rows: checks.map { check in
-                                let passed = check.findings.count { $0.outcome == .passed }
-                                return [
-                                    Table.Cell(text: check.name), Table.Cell(text: check.kind.rawValue),
-                                    Table.Cell(text: "\(passed) of \(check.findings.count)"), check.outcome.cell,
-                                ]
-                            }))
-                ] + checks.compactMap(Self.details))
+                + GateOverview.blocks(of: self) + (summary.isEmpty ? [] : [.paragraph(summary)])
+                + checks.sorted { $0.outcome > $1.outcome }.compactMap(Self.details))
     }
 
     private static func details(of check: CheckReport) -> Block? {
-        let objections = check.objections
+        // The table of shifts has those that could be estimated.
+        let objections = check.objections.filter { $0.shift?.interval == nil }
+        var evidence = RegressionDetails.blocks(of: check)
+        if let story = check.violation { evidence += story.blocks + [.command("To repeat it:", story.command)] }
+        if let reason = check.brokenBase, reason.contains("\n") { evidence.append(.code(reason)) }
         var blocks: [Block] = []
         if !objections.isEmpty {
             blocks.append(
@@ -83,14 +72,23 @@ extension GateReport {
             blocks.append(.paragraph("And \(objections.count - mostObjections) more; gate.json has them all."))
         }
         // Show the shifts even for a pass, since they reveal how sensitive the check was.
-        let shifts = check.findings.compactMap(\.shift)
-        if !shifts.isEmpty { blocks.append(.table(ShiftPieces.table(shifts))) }
+        for (subject, findings) in check.findings.filter({ $0.shift != nil }).orderedGroups(by: \.subject) {
+            var table = ShiftPieces.table(findings.compactMap(\.shift))
+            table.caption = "\(subject); \(findings[0].shift?.samples ?? 0) pairs"
+            blocks.append(.table(table))
+        }
         if !check.remarks.isEmpty { blocks.append(.sentences(check.remarks.map { Sentence(text: $0) })) }
-        return blocks.isEmpty ? nil : .section(check.name, blocks)
+        guard evidence.isEmpty else {
+            return .section(check.name, evidence + [.section("All findings", fold: .inMarkdown, blocks)])
+        }
+        return blocks.isEmpty ? nil : .section(check.name, fold: .inMarkdown, blocks)
     }
 }
 
 extension CheckReport {
+    /// The first violation, in the change if it has one.
+    var violation: ViolationStory? { trials.lazy.compactMap(ViolationStory.init).first }
+
     /// The notes, and which trials aren't valid.
     var remarks: [String] { notes + (invalidTrials.map { [$0] } ?? []) }
 }
@@ -105,7 +103,7 @@ extension GateOutcome {
     }
 
     /// The outcome, in capitals unless it is a pass.
-    fileprivate var cell: Table.Cell {
+    var cell: Table.Cell {
         Table.Cell(text: self == .passed ? rawValue : rawValue.uppercased(), tone: tone)
     }
 }

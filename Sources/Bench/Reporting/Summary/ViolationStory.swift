@@ -48,7 +48,7 @@ struct ViolationStory {
 
     /// A missed write may also be a stale read. It is called lost only if a node died between the write and the read,
     /// and that node was no mere follower.
-    private var name: String {
+    var name: String {
         guard let symptom = example.symptom else { return example.summary }
         let first = example.events.compactMap(\.endNanoseconds).min() ?? 0
         let last = example.events.map(\.startNanoseconds).max() ?? 0
