@@ -67,3 +67,15 @@ public struct CellTrials: Sendable {
         }
     }
 }
+
+extension [TrialRecord] {
+    /// A gate's trials without those of the base and of warm-up blocks, as if they were those of a plain run.
+    package var ofChange: [TrialRecord] {
+        compactMap { record in
+            guard let place = record.plan.pairing else { return record }
+            var plain = record
+            plain.plan.pairing = nil
+            return place.arm == .b && !place.isWarmUp ? plain : nil
+        }
+    }
+}

@@ -25,13 +25,16 @@ extension GateReport {
         }
     }
 
-    /// Writes `gate.html`, `gate.md`, `gate.json` and `junit.xml` into a folder.
+    /// Writes `gate.html`, `gate.md`, `gate.json`, `junit.xml` and the feeds for trackers into a folder.
     public func write(to folder: String) throws(RecordError) {
         try AtomicFile.makeFolder(folder)
         var files = try OwnFiles(in: folder)
         _ = try files.write(document, as: "gate", to: folder)
         try files.write(try text(.json), to: "gate.json")
         try files.write(try text(.junit), to: "junit.xml")
+        for (name, text) in try TrackerFeeds.files(of: self).sorted(by: <) {
+            try files.offer(name) { sink throws(RecordError) in try sink(text) }
+        }
     }
 
     /// The maximum number of objections listed per check, to keep the summary short.

@@ -99,7 +99,7 @@ public enum Report {
 
 extension OwnFiles {
     /// Writes a file unless the user has one of that name. Released revisions left these names free.
-    fileprivate mutating func offer(
+    mutating func offer(
         _ name: String, _ body: (_ sink: @escaping (String) throws(RecordError) -> Void) throws(RecordError) -> Void
     ) throws(RecordError) {
         do {
