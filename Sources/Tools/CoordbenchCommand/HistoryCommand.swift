@@ -20,7 +20,7 @@ struct HistoryCommand: ParsableCommand {
               coordbench history results/runs/* --metric put.latency_p99 --svg history.svg
             """)
 
-    @Argument(help: "The results folders of the runs.", completion: .directory)
+    @Argument(help: "The folders of runs or gates.", completion: .directory)
     var folders: [String]
 
     @Option(help: "The metric, as in gate files: throughput, latency_p99, put.latency_p50.")
@@ -52,16 +52,17 @@ struct HistoryCommand: ParsableCommand {
         var runs: [ResultsHistory.Run] = []
         var problems: [RecordError] = []
         for folder in folders {
-            // Comparisons and gates have folders beside those of runs.
-            let others = [("gate.json", "a gate"), ("comparison.json", "a comparison")]
-            if !AtomicFile.exists("\(folder)/run.json"),
-                let other = others.first(where: { AtomicFile.exists("\(folder)/\($0.0)") })
-            {
-                Terminal.note("\(folder) is left out: it contains \(other.1)")
+            let isGate = !AtomicFile.exists("\(folder)/run.json") && AtomicFile.exists("\(folder)/gate.json")
+            if !AtomicFile.exists("\(folder)/run.json"), AtomicFile.exists("\(folder)/comparison.json") {
+                Terminal.note("\(folder) is left out: it contains a comparison")
                 continue
             }
             do throws(RecordError) {
-                let loaded = try ResultsFolder.load(from: folder)
+                guard let loaded = isGate ? try Self.results(ofGate: folder) : try ResultsFolder.load(from: folder)
+                else {
+                    Terminal.note("\(folder) is left out: it contains a gate without trials")
+                    continue
+                }
                 if loaded.records.contains(where: { $0.plan.pairing != nil }) {
                     Terminal.note("\(folder) is left out: it contains a comparison")
                     continue
@@ -78,6 +79,19 @@ struct HistoryCommand: ParsableCommand {
         if let svg { try AtomicFile.write(try HistoryReport.text(of: history, format: .svg), to: svg) }
         try Terminal.report(problems, isDamage: !problems.isEmpty)
         if history.series.isEmpty { throw EndedWith(status: .inconclusive) }
+    }
+
+    /// The change's trials in all checks of a gate, as one run; nil if it has measured nothing.
+    private static func results(ofGate folder: String) throws(RecordError) -> LoadedResults? {
+        var all: LoadedResults?
+        for name in AtomicFile.names(in: folder).sorted() where AtomicFile.exists("\(folder)/\(name)/run.json") {
+            var own = try ResultsFolder.load(from: "\(folder)/\(name)")
+            own.path = folder
+            own.records = (all?.records ?? []) + own.records.ofChange
+            own.problems += all?.problems ?? []
+            all = own
+        }
+        return all
     }
 
     /// Parses `--metric` into an operation kind and a metric.
