@@ -79,6 +79,13 @@ struct ComparisonReportTests {
         try Golden.expect(ComparisonReport.text(of: Self.outcome, in: TextStyle(width: 100)), "comparison.txt")
     }
 
+    @Test("two runs give one table, worst first")
+    func twoRuns() throws {
+        var outcome = Self.outcome
+        outcome.isPaired = false
+        try Golden.expect(ComparisonReport.text(of: outcome, in: TextStyle(width: 100)), "two-runs.txt")
+    }
+
     private static func drawing(_ outcome: ComparisonOutcome) -> String? {
         ComparisonReport.document(of: outcome).pictures.first?.svg
     }

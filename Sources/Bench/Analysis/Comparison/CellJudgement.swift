@@ -13,6 +13,10 @@ struct SortedCell {
     let soundness: TrialSoundness
     /// The longest wait for a lock on each side, in nanoseconds.
     var longestWaits: [Double] = []
+    /// The metrics that every run with the same seeds repeats exactly.
+    var exact: [ComparedMetric] = []
+    /// See ``MetricShift/spread``.
+    var spreads: [ComparedMetric: Double] = [:]
     /// B's failed operations in words, if it has more than A.
     var errors: String?
 }
@@ -72,6 +76,7 @@ struct FamilyJudgement {
         var shifts = cells.map { cell in
             cell.metrics.indices.map { place in
                 let (metric, a, b) = (cell.metrics[place], cell.a[place], cell.b[place])
+                if cell.exact.contains(metric) { return judge.exact(metric, a: a, b: b) }
                 return isPaired ? judge.paired(metric, a: a, b: b) : judge.unpaired(metric, a: a, b: b)
             }
         }
@@ -109,6 +114,7 @@ struct FamilyJudgement {
             problems: cell.soundness.problems, doubts: cell.soundness.doubts, sentence: "")
         comparison.shifts = shifts.indices.map { index in
             var shift = shifts[index]
+            shift.spread = cell.spreads[cell.metrics[index]]
             shift.resolution = options.resolution(of: cell.metrics[index].metric)
             if shift.verdict == .noChangeShown, shift.isUnresolved { shift.verdict = .inconclusive }
             shift.reason = ShiftWords.sentence(shift)
@@ -118,7 +124,9 @@ struct FamilyJudgement {
             } else if let differing {
                 shift.verdict = .inconclusive
                 shift.reason += "; but A's control differs from A in \(differing.title)"
-            } else if !cell.soundness.problems.isEmpty {
+            } else if !cell.soundness.problems.isEmpty,
+                cell.soundness.isHopeless || !cell.exact.contains(cell.metrics[index])
+            {
                 shift.verdict = .inconclusive
             }
             return shift

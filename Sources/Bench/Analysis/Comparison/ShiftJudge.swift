@@ -69,6 +69,15 @@ package struct ShiftJudge: Sendable {
         return Judged(shift: shift, pValue: pValue)
     }
 
+    /// Judges a figure without noise.
+    func exact(_ metric: ComparedMetric, a: [Double?], b: [Double?]) -> Judged {
+        guard let (a, b) = measured(metric, a, b) else { return unmeasured(metric, a, b) }
+        var shift = base(metric, samples: a.count, a, b)
+        let change = log(b[0] / a[0])
+        conclude(&shift, metric, change, ConfidenceInterval(lower: change, upper: change, level: 1), 0, tooFew: "")
+        return Judged(shift: shift)
+    }
+
     private func base(_ metric: ComparedMetric, samples: Int, _ a: [Double], _ b: [Double]) -> MetricShift {
         MetricShift(
             metric: metric.metric.name, operation: metric.operation ?? OperationRecord.all, samples: samples,

@@ -22,15 +22,21 @@ struct UnpairedAnalysis {
             soundness.examine(first, of: "A", options)
             soundness.examine(second, of: "B", options)
             soundness.problems += hosts.problems
-            return SortedCell(
+            var cell = SortedCell(
                 title: CellTitle.text(a: first.first?.plan, b: second.first?.plan), a: first, b: second,
                 soundness: soundness, options)
+            if first.count == 1, second.count == 1 { cell.describe(singleTrials: first[0], second[0]) }
+            return cell
         }
+        let audits = ChangedAudits(a.run.audits, b.run.audits)
+        let costs =
+            options.metrics.isEmpty
+            ? FamilyJudgement(options: options, isPaired: false, cells: audits.cells).judged() : []
         result = ComparisonOutcome(
             a: a.path, b: b.path, isPaired: false, options: options,
-            cells: FamilyJudgement(options: options, isPaired: false, cells: cells).judged(),
-            notes: hosts.notes + [
-                "two runs one after the other: changes on the machine between them affect the result"
+            cells: FamilyJudgement(options: options, isPaired: false, cells: cells).judged() + costs,
+            notes: hosts.notes + audits.notes + [
+                "times of two runs prove little, since a machine changes from hour to hour; compare in turns to be sure"
             ],
             isViolated: pairs.contains { ($0 + $1).contains { $0.verdict.isViolated } })
     }
@@ -80,6 +86,20 @@ struct UnpairedAnalysis {
             let alike = b.filter { cell.plan.difference(from: $0.plan, ignoring: [.seed]) == nil }
             let match = alike.first { $0.plan.durability == cell.plan.durability }
             return (match ?? (a.count == 1 && b.count == 1 ? alike.first : nil)).map { (cell.records, $0.records) }
+        }
+    }
+}
+
+extension SortedCell {
+    fileprivate mutating func describe(singleTrials a: TrialRecord, _ b: TrialRecord) {
+        for metric in metrics {
+            let isUntimed =
+                a.plan.subject == .function
+                && ["balance_", "keys_moved_"].contains(where: metric.metric.name.hasPrefix)
+            let isSimulated = a.plan.runsInSimulator && b.plan.runsInSimulator
+            if a.plan.seed == b.plan.seed, isUntimed || isSimulated { exact.append(metric) }
+            guard metric.operation == nil, let figure = Precision(rawValue: metric.metric.name) else { continue }
+            spreads[metric] = [a, b].compactMap { figure.margin(in: .whole($0)) }.max()
         }
     }
 }

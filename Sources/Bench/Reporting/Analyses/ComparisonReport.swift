@@ -28,8 +28,17 @@ public enum ComparisonReport {
     }
 
     static func document(of result: ComparisonOutcome) -> Document {
+        let isOneTable = !result.isPaired && result.cells.count > 1
+        var body = result.cells.map { cell($0, margin: result.margin) }
+        if isOneTable {
+            let lacksTrials = result.cells.contains { $0.shifts.contains { $0.shift != nil && $0.interval == nil } }
+            body =
+                [.table(ChangeTable.table(of: result))]
+                + (lacksTrials ? [.paragraph("For a verdict on times, run with --repetitions 10.")] : [])
+                + [.section("Each trial", fold: .always, body)]
+        }
         let found =
-            result.answers.map { Sentence(topic: "Answer", text: $0, tone: tone(result.verdict)) }
+            (isOneTable ? [] : result.answers).map { Sentence(topic: "Answer", text: $0, tone: tone(result.verdict)) }
             + [
                 Sentence(topic: "Verdict", text: ended(result.sentence), tone: tone(result.verdict)),
                 Sentence(topic: "A", text: result.a), Sentence(topic: "B", text: result.b),
@@ -37,7 +46,7 @@ public enum ComparisonReport {
         return Document(
             title: "Comparison",
             blocks: [.sentences(found + result.notes.map { Sentence(topic: "Note", text: ended($0)) })]
-                + result.cells.map { cell($0, margin: result.margin) } + [howToRead(result)])
+                + body + [howToRead(result)])
     }
 
     private static func cell(_ cell: CellComparison, margin: Double) -> Block {

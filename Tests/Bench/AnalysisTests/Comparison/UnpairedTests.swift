@@ -112,4 +112,29 @@ struct UnpairedTests {
             try Comparison.unpaired(unknown, b, options: try options())
         }
     }
+
+    @Test(
+        "single runs get a verdict on the simulator's figures",
+        arguments: [(1.0, ComparisonVerdict.noChangeShown), (0.9, .regressed)])
+    func simulated(ratio: Double, verdict: ComparisonVerdict) throws {
+        var runs = try [1, ratio].map { try Self.results("\($0)", repetitions: 1, ratio: $0) }
+        for place in runs.indices { runs[place].records[0].plan.isSimulated = true }
+        #expect(try Comparison.unpaired(runs[0], runs[1], options: try options()).verdict == verdict)
+    }
+
+    @Test("an operation that costs more messages is a regression, even in single runs")
+    func audits() throws {
+        let runs = try [4, 6].map { messages in
+            var results = try Self.results("\(messages)", repetitions: 1)
+            let cost = OperationCost(kind: "put", messageDelays: 4, messages: messages, syncDelays: 1, syncs: 3)
+            results.run.audits = [
+                CostAuditRecord(
+                    variant: "raft", nodes: 3, expected: cost, messageDelays: 4, messages: messages, syncDelays: 1,
+                    syncs: 3, samples: 9)
+            ]
+            return results
+        }
+        let result = try Comparison.unpaired(runs[0], runs[1])
+        #expect(result.verdict == .regressed && result.notes.contains("1 of 2 exact costs of operations are equal"))
+    }
 }
