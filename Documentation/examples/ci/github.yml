@@ -19,14 +19,9 @@ jobs:
           curl -fsSL "$COORDBENCH_ARCHIVE" -o "$RUNNER_TEMP/coordbench.tar.gz"
           tar -xzf "$RUNNER_TEMP/coordbench.tar.gz" -C "$RUNNER_TEMP" --strip-components=1
           echo "$RUNNER_TEMP/bin" >> "$GITHUB_PATH"
-      - name: Build both sides
-        run: |
-          # The checkout is the merge, whose first parent is the base.
-          git worktree add --force --detach base 'HEAD^1'
-          make -C base
-          make
       - name: Gate
-        run: coordbench gate gate.yaml --output gate
+        # The checkout is the merge, whose first parent is the base.
+        run: coordbench gate gate.yaml --base 'git:HEAD^1' --output gate
       - name: Show the report
         if: always()
         run: if [ -f gate/gate.md ]; then cat gate/gate.md >> "$GITHUB_STEP_SUMMARY"; fi

@@ -12,10 +12,7 @@ gate:
     - tar -xzf "$tools/coordbench.tar.gz" -C "$tools" --strip-components=1
     - export PATH="$tools/bin:$PATH"
   script:
-    - git worktree add --force --detach base "$CI_MERGE_REQUEST_DIFF_BASE_SHA"
-    - make -C base
-    - make
-    - coordbench gate gate.yaml --output gate
+    - coordbench gate gate.yaml --base "git:$CI_MERGE_REQUEST_DIFF_BASE_SHA" --output gate
   artifacts:
     when: always
     paths:

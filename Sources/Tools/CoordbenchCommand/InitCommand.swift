@@ -11,6 +11,13 @@ struct InitCommand: ParsableCommand {
         case http, adapter, maelstrom
     }
 
+    enum Service: String, ExpressibleByArgument, CaseIterable {
+        case github, gitlab
+
+        var source: String { self == .github ? "ci/github.yml" : "ci/gitlab-ci.yml" }
+        var path: String { self == .github ? ".github/workflows/gate.yml" : ".gitlab-ci.yml" }
+    }
+
     static let configuration = CommandConfiguration(
         commandName: "init",
         abstract: "Writes a system file, a small server and a gate to begin with.",
@@ -31,19 +38,23 @@ struct InitCommand: ParsableCommand {
     @Argument(help: "The folder for the files.", completion: .directory)
     var folder = "."
 
+    @Option(help: "Also write a workflow that runs the gate. The folder must be the top of the repository.")
+    var ci: Service?
+
     func run() throws {
         let place = folder == "." ? "" : folder.hasSuffix("/") ? folder : folder + "/"
-        let files = Distribution.current.starters.filter { $0.key.hasPrefix("\(kind)/") }
+        var files = Distribution.current.starters.filter { $0.key.hasPrefix("\(kind)/") }
             .map { (path: place + $0.key.dropFirst(kind.rawValue.count + 1), text: $0.value) }.sorted {
                 $0.path < $1.path
             }
         guard !files.isEmpty else { throw CatalogueError.cannotRun("init") }
+        if let ci, let text = Distribution.current.starters[ci.source] { files.append((place + ci.path, text)) }
         if let taken = files.first(where: { AtomicFile.exists($0.path) }) {
             throw ScenarioError(
                 "\(taken.path) exists; name a new folder, as in 'coordbench init \(kind) example'",
                 at: .commandLine("init"))
         }
-        try AtomicFile.makeFolder(folder)
+        try AtomicFile.makeFolder(ci == .github ? place + ".github/workflows" : folder)
         for (path, text) in files {
             try AtomicFile.write(text, to: path)
             if text.hasPrefix("#!") { chmod(path, 0o755) }
@@ -58,7 +69,9 @@ struct InitCommand: ParsableCommand {
               coordbench run \(system) --fault \(faults)
               coordbench gate \(gate)
 
-            Then put the commands of your own system into \(system).
+            Then put the commands of your own system into \(system), and commit it. To check a change:
+
+              coordbench gate \(gate) --base git:main
             """)
     }
 }

@@ -18,6 +18,7 @@ struct WorkflowTests {
         printf '#!/bin/sh\\nexec redis-server --save "" "$@"\\n' >server.sh
         printf 'server: server.sh\\n\\tinstall server.sh server\\n' >Makefile
         cp "$1" gate.yaml
+        cp "$2" mine.yaml
         git init -q
         git add .
         for message in base change; do git -c user.name=t -c user.email=t@localhost commit -q --allow-empty -m $message; done
@@ -61,7 +62,7 @@ struct WorkflowTests {
     func steps(workflow: String, gate: String, status: Int32) async throws {
         try await TemporaryFolder.with { folder in
             let prepared = try await Command.run(
-                [Self.examples.appending(path: gate).path], in: folder, shell: Self.prepare)
+                [gate, "ci/mine.yaml"].map { Self.examples.appending(path: $0).path }, in: folder, shell: Self.prepare)
             try #require(prepared.status == 0, "\(prepared.testDescription)")
             let project = folder.appending(path: "project")
             let job = try Self.job(

@@ -5,6 +5,7 @@ promise: linearizable           # the history is checked against this
 options:
   log: [on, off]                # $LOG; choose with './mine.yaml[log=off]'
 nodes: 1
+# build: make
 start: python3 server.py $ADDRESS "$DATA" $LOG
 client:
   adapter: python3 adapter.py $ADDRESS    # one runs for each node

@@ -6,9 +6,9 @@ checks:
     require:
       - verdict == correct
 
-  # With the base revision checked out in ../base, this fails a change that is slower:
-  # - name: no slower than the base
-  #   kind: paired
-  #   systems: {a: ../base/mine.yaml, b: mine.yaml}
-  #   margin: 5%
-  #   blocks: 12
+  # The base is that of --base git:main, or else base/mine.yaml.
+  - name: no slower than the base
+    kind: paired
+    trials: {systems: mine.yaml, key-count: 100, duration: 200ms, warm-up: 100ms}    # a JVM needs a longer warm-up
+    margin: {throughput: 5%, p50: 5%, p99: 25%}
+    on-broken-base: warn

@@ -5,6 +5,7 @@ promise: linearizable           # the history is checked against this
 options:
   reads: [primary, local]       # $READS; choose with './mine.yaml[reads=local]'
 nodes: 3
+# build: make
 start: >
   python3 server.py --id $ID --listen $ADDRESS --peer-listen $PEER_ADDRESS
   --peers $PEERS --addresses $ADDRESSES --data "$DATA" --reads $READS

@@ -6,4 +6,5 @@ network: maelstrom
 options:
   store: [lin-kv, seq-kv]       # $STORE; choose with './mine.yaml[store=seq-kv]'
 nodes: 3
+# build: make
 start: ./node.py

@@ -74,4 +74,14 @@ struct RepositoryGateTests {
                 """)
         #expect(result.output == "64\n69\n64\n1\n", "\(result.testDescription)")
     }
+
+    @Test("init writes a workflow on request")
+    func workflow() async throws {
+        let result = try await Command.script(
+            """
+            coordbench init http a --ci github >&2 && coordbench init http b --ci gitlab >&2
+            cat a/.github/workflows/gate.yml b/.gitlab-ci.yml | grep -c 'coordbench gate gate.yaml --base'
+            """)
+        #expect(result.output == "2\n", "\(result.testDescription)")
+    }
 }
