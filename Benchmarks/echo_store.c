@@ -3,6 +3,7 @@
 //     echo_store http       serves GET and PUT of /KEY at $PORT
 //     echo_store messages   is an adapter or a Maelstrom node; all nodes but n0 pass requests on to n0
 //
+// Over HTTP, a request takes $WORK_US microseconds of processor time more. That varies by 3 % between starts.
 // It reads only what coordbench and wrk write. Keys end in a letter and a number.
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -11,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <time.h>
 #include <unistd.h>
 
 enum { KEYS = 4096, VALUE = 512, BUFFER = 1 << 20, CONNECTIONS = 1024, REQUEST = 2048 };
@@ -38,6 +40,28 @@ static void write_all(int fd, const char *bytes, long length) {
     for (long count; length > 0 && (count = write(fd, bytes, length)) > 0; length -= count) bytes += count;
 }
 
+static long work_ns;
+
+static long processor_ns(void) {
+    struct timespec time;
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
+    return time.tv_sec * 1000000000L + time.tv_nsec;
+}
+
+static void draw_work(void) {
+    if (!getenv("WORK_US")) return;
+    srand48(processor_ns() ^ getpid());
+    // The sum of twelve uniform numbers is close to normal.
+    double deviate = -6;
+    for (int draw = 0; draw < 12; draw++) deviate += drand48();
+    work_ns = atof(getenv("WORK_US")) * 1000 * (1 + 0.03 * deviate);
+}
+
+static void work(void) {
+    if (work_ns == 0) return;
+    for (long end = processor_ns() + work_ns; processor_ns() < end;) continue;
+}
+
 // Answers a request if it is complete, and returns whether it was.
 static int serve_request(int fd, char *request, int length) {
     char answer[REQUEST], *body = strstr(request, "\r\n\r\n"), *size = strstr(request, "Content-Length: ");
@@ -47,6 +71,7 @@ static int serve_request(int fd, char *request, int length) {
     if (!is_read) store(slot, body + 4, request + length - body - 4);
     int head = sprintf(answer, "HTTP/1.1 %d OK\r\nContent-Length: %d\r\n\r\n", slot->length ? 200 : 404, count);
     memcpy(answer + head, slot->bytes, count);
+    work();
     write_all(fd, answer, head + count);
     return 1;
 }
@@ -55,6 +80,7 @@ static int serve_http(void) {
     static char requests[CONNECTIONS][REQUEST];
     static int lengths[CONNECTIONS];
     struct sockaddr_in address = {AF_INET, htons(atoi(getenv("PORT"))), {htonl(INADDR_LOOPBACK)}, {0}};
+    draw_work();
     int listener = socket(AF_INET, SOCK_STREAM, 0), poll = epoll_create1(0), on = 1;
     setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
     setsockopt(listener, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
