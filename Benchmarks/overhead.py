@@ -81,9 +81,7 @@ class Bench:
 
     def run(self, program: str, arguments: str, column: str = "throughput_per_s") -> float:
         """A column of one trial. A verdict other than `correct` ends the script."""
-        flags = "--duration 2s --warm-up 500ms --allow-invalid --format csv --output results"
-        lines = shell(f"{program} run {arguments} {flags}").splitlines()
-        row = next(row for row in csv.DictReader(lines) if row["operation"] == "all")
+        row = run_trials(f"{program} run {arguments} --duration 2s --warm-up 500ms")[0]
         self.trials.append(row)
         return float(row[column])
 
@@ -268,26 +266,51 @@ def built(revision: str) -> Path:
     return program
 
 
+def marks(row: dict[str, str]) -> set[str]:
+    """The marks that make a trial invalid."""
+    found = set(re.findall(r"(?:^|; )([a-z][a-z -]+): ", row["notes"]))
+    return set() if row["valid"] == "true" else found - {"too few samples", "noise unchecked"}
+
+
+def run_trials(command: str, output: str = "results") -> list[dict[str, str]]:
+    """The trials of a run. They must be correct, and may only have the marks that a busy machine gives."""
+    lines = shell(f"{command} --format csv --output {output} || [ $? -eq 5 ]").splitlines()
+    rows = [row for row in csv.DictReader(lines) if row["operation"] == "all"]
+    for row in rows:
+        if row["verdict"] != "correct" or marks(row) - {"noisy host", "not steady", "generator-limited"}:
+            sys.exit(f"error: {row['variant']} is {row['verdict']} ({row['notes']}) in: {command}")
+    return rows
+
+
+def valid(rows: list[dict[str, str]]) -> list[dict[str, str]]:
+    return [row for row in rows if row["valid"] == "true"]
+
+
 def valid_trials(rows: list[dict[str, str]]) -> str:
     """How many trials were valid, and the marks of the others."""
-    invalid = [row for row in rows if row["valid"] != "true"]
-    marks = {mark for row in invalid for mark in re.findall(r"(?:^|; )([a-z][a-z -]+): ", row["notes"])}
-    # These two make no trial invalid.
-    words = ", ".join(sorted(marks - {"too few samples", "noise unchecked"}))
-    return f"{len(rows) - len(invalid)} of {len(rows)}" + (f" ({words})" if words else "")
+    words = ", ".join(sorted({mark for row in rows for mark in marks(row)}))
+    return f"{len(valid(rows))} of {len(rows)}" + (f" ({words})" if words else "")
 
 
 def cells(bench: Bench, measure: Measure, programs: list[str], rounds: int) -> list[str]:
-    """For each program the median, the range and the valid trials. The programs take turns."""
+    """For each program the median and range of its valid rounds, and the valid trials. The programs take turns."""
     ratios: list[list[float]] = [[] for _ in programs]
     trials: list[list[dict[str, str]]] = [[] for _ in programs]
     for number in range(rounds):
         for place, program in enumerate(programs):
             bench.trials, bench.is_other_first = trials[place], number % 2 == 1
-            ratios[place].append(measure(program))
-    valid = valid_trials(trials[0]) if trials[0] else "–"
-    ranges = [f" ({min(own):.2f} to {max(own):.2f})" if rounds > 1 else "" for own in ratios]
-    return [f"{statistics.median(own):.2f}{spread}" for own, spread in zip(ratios, ranges, strict=True)] + [valid]
+            earlier = len(bench.trials)
+            ratio = measure(program)
+            if valid(bench.trials[earlier:]) == bench.trials[earlier:]:
+                ratios[place].append(ratio)
+    return [*map(median_and_range, ratios), valid_trials(trials[0]) if trials[0] else "–"]
+
+
+def median_and_range(ratios: list[float]) -> str:
+    if not ratios:
+        return "–"
+    spread = f" ({min(ratios):.2f} to {max(ratios):.2f})" if len(ratios) > 1 else ""
+    return f"{statistics.median(ratios):.2f}{spread}"
 
 
 def print_tables(bench: Bench, program: str, parts: list[str], rounds: int) -> None:
