@@ -208,6 +208,7 @@ struct GateMeasurement {
             plan: try Plan([scenario], catalogue: .offered), catalogue: .offered, folder: place,
             commandLine: Terminal.commandLine(), allocations: JemallocCounter.allocationCounter,
             executable: Terminal.executable)
+        run.plan.keepWindowsWhole()
         run.live = progress.trial
         run.passwords = .ofEnvironment
         run.allowsEviction = allowsEviction

@@ -37,7 +37,7 @@ struct RunCommand: ParsableCommand {
             see. With --rate it is an open loop, and latency is measured from each operation's scheduled start.
 
             Several systems under one closed loop are measured in turns, in up to 8 blocks with new processes each \
-            (servers that start slowly stay up). \
+            (servers that start slowly stay up), unless --fail-if is given. \
             Only then does the report name a winner, and only if its 99 % interval shows a lead of more than 2 %.
 
             Ctrl-C ends the current trial and saves the results so far; --resume continues from there. \
@@ -163,6 +163,7 @@ struct RunCommand: ParsableCommand {
                 {
                     plan.shortenRings()
                 }
+                if !thresholds.isEmpty { plan.keepWindowsWhole() }
                 if let precision { try plan.measure(toWithin: precision) }
             }
             for place in plan.trials.indices { try answer.apply(to: &plan.trials[place]) }

@@ -78,7 +78,7 @@ struct InterleavedTrials {
                 continue
             }
             isCutShort = environment.interruption.isRequested
-            if !isCutShort, kept == 0, Self.areTooSlow(parts.compactMap { $0?.seen }) {
+            if !isCutShort, kept == 0, goal == nil, Self.areTooSlow(parts.compactMap { $0?.seen }) {
                 return rest.oneByOne(after: outcome)
             }
             if !isCutShort, discarded < max(1, max(blocks, kept) / 4),
@@ -119,10 +119,11 @@ struct InterleavedTrials {
         outlastsFailures && TrialFailures.isOwn(failure)
     }
 
-    /// Whether users took so long for an operation that a block can't measure it. A block that shows a defect is kept
-    /// anyway.
+    /// Whether users took so long for an operation that a block can't measure it. A block that shows a defect or an
+    /// error is kept anyway.
     static func areTooSlow(_ firstBlock: [Observations]) -> Bool {
-        guard !firstBlock.contains(where: \.showsDefect) else { return false }
+        let hasErrors = firstBlock.map(\.measured.arrivals).contains { $0.failed > 0 || $0.timedOut > 0 }
+        guard !hasErrors, !firstBlock.contains(where: \.showsDefect) else { return false }
         return firstBlock.map(\.measured).contains { own in
             let ended = own.operations.filter(\.addsToThroughput).reduce(0) {
                 $0 + ($1.completedInWindow ?? $1.completed)

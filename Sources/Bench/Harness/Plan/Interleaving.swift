@@ -61,3 +61,11 @@ extension PlannedTrial {
         !subject.hasUsers ? .milliseconds(25) : max(.milliseconds(100), shortestTurnNanoseconds)
     }
 }
+
+extension Plan {
+    /// Gives each trial with servers one unbroken window. Short blocks would let a server that slows down after some
+    /// seconds pass a threshold.
+    package mutating func keepWindowsWhole() {
+        interleavings.removeAll { [trials] in trials[$0.places].contains(where: \.subject.hasConnections) }
+    }
+}

@@ -200,4 +200,14 @@ struct InterleavingTests {
             #expect(!InterleavedTrials.isWorthRepeating([stopped, bad], after: [nil, nil]))
         }
     }
+
+    @Test(
+        "under a threshold, only trials without servers keep their blocks",
+        arguments: [("[raft, unreplicated]", 0), ("[ring, 'ring[vnodes=16]']", 1)])
+    func wholeWindows(systems: String, interleavings: Int) throws {
+        var plan = try ScenarioFixtures.plan(of: systems, "clients: 2")
+        #expect(plan.interleavings.count == 1)
+        plan.keepWindowsWhole()
+        #expect(plan.interleavings.count == interleavings)
+    }
 }
