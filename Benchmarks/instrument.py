@@ -118,7 +118,7 @@ class Instrument:
                 count(f"`{system}` beside busy loops: noisy host", ["noisy host" in trial["notes"] for trial in trials])
 
     def coverage(self) -> None:
-        trials = self.repeat("paced.yaml --precision 2% --warm-up 100ms --key-count 16", self.jobs)
+        trials = self.repeat("paced.yaml --precision 2% --duration 500ms --warm-up 100ms --key-count 16", self.jobs)
         figures = [(float(trial["throughput_per_s"]), float(trial["throughput_margin"])) for trial in trials]
         count("the ± covers the true rate", [abs(rate - PACED_RATE) <= margin * rate for rate, margin in figures])
         show("the rate over the true one", [rate / PACED_RATE for rate, _ in figures])

@@ -90,7 +90,7 @@ struct RunCommand: ParsableCommand {
     @Option(
         help: ArgumentHelp(
             "Start the systems again and again until their throughput is this precise, such as 2%. "
-                + "It measures a closed loop without faults, for up to ten times --duration.", valueName: "share"))
+                + "It measures a closed loop without faults, for up to 40 times --duration.", valueName: "share"))
     var precision: String?
 
     @Flag(help: "Print all findings and tables below the summary.")

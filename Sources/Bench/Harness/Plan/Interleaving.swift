@@ -41,7 +41,8 @@ package struct Interleaving: Sendable, Codable, Hashable {
         plan.trials[places].reduce(0) { sum, trial in
             guard TurnTaking.canTake(trial) else { return sum + UInt64(blocks - 1) * .milliseconds(30) }
             let start = trial.systemFile == nil ? .milliseconds(100) : trial.warmUpNanoseconds + .seconds(1)
-            return sum + trial.windowNanoseconds / TurnTaking.runUpShare + UInt64(blocks - 1) * start
+            let repeats = goal == nil ? 0 : UInt64(PrecisionGoal.fewestBlocks - 1) * trial.estimatedNanoseconds
+            return sum + trial.windowNanoseconds / TurnTaking.runUpShare + UInt64(blocks - 1) * start + repeats
         }
     }
 }

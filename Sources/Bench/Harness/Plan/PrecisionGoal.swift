@@ -34,6 +34,12 @@ extension Plan {
                     "the window is too short to be divided into blocks; use a longer --duration", at: place)
             }
         }
+        // A shorter life of the servers would give another figure, and not a more precise one.
+        for shared in interleavings.indices
+        where trials[interleavings[shared].places].contains(where: \.subject.hasConnections) {
+            interleavings[shared].blocks = 1
+            interleavings[shared].goal?.mostWindows = 40
+        }
     }
 
     /// Measures the rings of a command without a duration for one to five seconds, until they are precise to 10 %.

@@ -31,6 +31,7 @@ struct PrecisionTests {
         try plan.measure(toWithin: "2 %")
         #expect(plan.interleavings.map(\.places) == [plan.trials.indices])
         #expect(plan.interleavings.first?.goal?.share == 0.02)
+        #expect(plan.interleavings.first?.blocks == 1, "each start gets the whole duration")
     }
 
     @Test(
