@@ -32,7 +32,7 @@ package enum Precision: String, CaseIterable, Sendable {
 
     /// The figure once for each start. Blocks on the same servers count as one.
     private func starts(of row: MetricRow) -> [Double] {
-        guard row.standsForTrial else { return [] }
+        guard row.standsForTrial, !row.record.isInterrupted else { return [] }
         guard let blocks = row.record.blocks else { return Metric.named(rawValue)?.number(in: row).map { [$0] } ?? [] }
         var starts: [[Double]] = []
         for (block, value) in values(in: blocks).enumerated() {

@@ -48,6 +48,9 @@ struct PrecisionTests {
         record.blocks = BlockRecord(firstTrial: 1, throughputs: [90, 100, 110])
         let margin = try #require(Precision.throughput.margin(around: 100, of: [.whole(record)]))
         #expect(abs(margin - 0.2484) < 0.001)
+        var cut = record
+        cut.isInterrupted = true
+        #expect(Precision.throughput.margin(around: 100, of: [.whole(cut)]) == nil)
         record.blocks?.continued = [1, 2]
         #expect(Precision.throughput.margin(around: 100, of: [.whole(record)]) == nil)
     }
