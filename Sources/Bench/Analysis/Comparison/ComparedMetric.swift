@@ -43,8 +43,10 @@ public struct ComparedMetric: Sendable, Hashable, CustomStringConvertible {
 
     /// The value in a trial's rows; nil if it was not measured.
     func value(in rows: [MetricRow]) -> Double? {
-        guard let operation else { return rows.last.flatMap { metric.number(in: $0) } }
-        return rows.first { $0.operation.kind == operation }.flatMap { metric.number(in: $0) }
+        let wanted = operation == nil ? rows.last : rows.first { $0.operation.kind == operation }
+        guard let row = wanted, let number = metric.number(in: row) else { return nil }
+        let isPairedRate = metric.name == "throughput_per_s" && row.record.plan.pairing != nil
+        return isPairedRate ? number / row.record.overrunOfTurns : number
     }
 
     /// Returns the default metrics for a trial.

@@ -13,6 +13,7 @@ enum TrialValidity {
     static func judge(_ record: inout TrialRecord) {
         if let limit = generatorLimit(record) { record.validity.refuse(.generatorLimited, limit) }
         judgeIncidents(&record)
+        judgeTurns(&record)
         if let noise = hostNoise(record) { record.validity.refuse(.noisyHost, noise) }
         if let doubt = uncheckedNoise(record) { record.validity.note(.noiseUnchecked, doubt) }
         for fault in record.faults where !record.isInterrupted {

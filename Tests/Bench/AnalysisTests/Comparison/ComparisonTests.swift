@@ -69,6 +69,17 @@ struct ComparisonTests {
         #expect(outcome.cells[0].shifts[0].finding.replacing(/\s[0-9].*/, with: "") == words)
     }
 
+    @Test("stalls that run out between the turns count against the throughput")
+    func stalls() throws {
+        var records = try InventedTrials.blocks(12)
+        for place in records.indices {
+            records[place].plan.pairing?.turns = 20
+            if records[place].plan.pairing?.arm == .b { records[place].operations[0].latency.record(250_000_000) }
+        }
+        let shift = Comparison.paired(records, options: try looking(at: "throughput")).cells[0].shifts[0]
+        #expect(shift.verdict == .regressed && abs((shift.shift ?? 0) + 0.2) < 0.02)
+    }
+
     @Test("the answer doesn't deny a difference that lies within the margin")
     func withinMargin() throws {
         var options = try looking(at: "throughput")

@@ -210,4 +210,13 @@ struct InterleavingTests {
         plan.keepWindowsWhole()
         #expect(plan.interleavings.count == interleavings)
     }
+
+    @Test("a trial whose stalls outlast its turns is marked", arguments: [false, true])
+    func overrun(stalls: Bool) throws {
+        var block = try Self.block([500, 500])
+        block.measured.plan = try ScenarioFixtures.plan(of: "raft", "clients: 2").trials[0]
+        block.measured.operations[0].latency.record(2_000_000, count: 999)
+        block.measured.operations[0].latency.record(stalls ? 500_000_000 : 2_000_000)
+        #expect(try Self.record(of: [block]).validity.has(.stoodStill) == stalls)
+    }
 }
