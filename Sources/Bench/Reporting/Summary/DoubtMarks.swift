@@ -4,12 +4,18 @@ import Records
 struct DoubtMarks {
     private static let signs = ["*", "†", "‡", "§"]
     private var reasons: [Validity.Reason] = []
+    /// The rows' own notes on the reasons that have several causes.
+    private var notes: [Validity.Reason: Set<String>] = [:]
 
     /// The row's verdict unless it is correct, and the sign of its gravest doubt.
     mutating func mark(of row: ResultRow) -> String {
         let verdict = row.verdict.isViolated ? ["VIOLATED"] : row.isUnproved ? ["unproved"] : []
         guard let reason = row.gravestDoubt else { return verdict.joined() }
         if !reasons.contains(reason) { reasons.append(reason) }
+        if [.noisyHost, .notSteady, .stoodStill].contains(reason) {
+            notes[reason, default: []].formUnion(
+                row.records.flatMap(\.validity.notes).filter { $0.hasPrefix(reason.rawValue) })
+        }
         return (verdict + [sign(of: reason)]).joined(separator: " ")
     }
 
@@ -18,7 +24,13 @@ struct DoubtMarks {
         return place < Self.signs.count ? Self.signs[place] : "*\(place + 1)"
     }
 
-    var legend: [Block] { reasons.isEmpty ? [] : [.notes(reasons.map { "\(sign(of: $0)) \($0.sentence)" })] }
+    var legend: [Block] { reasons.isEmpty ? [] : [.notes(reasons.map { "\(sign(of: $0)) \(sentence(of: $0))" })] }
+
+    /// The cause with its figures if there is only one, or else the mark's meaning.
+    private func sentence(of reason: Validity.Reason) -> String {
+        guard let own = notes[reason], own.count == 1, let note = own.first else { return reason.sentence }
+        return note.capitalisedSentence + "."
+    }
 }
 
 extension Validity.Reason {
@@ -28,9 +40,9 @@ extension Validity.Reason {
             switch self {
             case .generatorLimited: "the load generator was late or too busy"
             case .serverLost: "a server ended although no fault was planned"
-            case .stoodStill: "a server or the generator was stopped for a while"
+            case .stoodStill: "a server or the generator stalled for a while"
             case .notSteady: "rate or latency drifted, so another run may differ"
-            case .noisyHost: "other work disturbed the machine; another run may differ"
+            case .noisyHost: "other work or a CPU quota took the processors"
             case .noiseUnchecked: "other work may have disturbed the machine"
             case .faultMissed: "a planned fault didn't happen"
             case .debugBuild: "its figures mean nothing"
