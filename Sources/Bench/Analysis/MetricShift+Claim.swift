@@ -15,10 +15,10 @@ extension MetricShift {
     /// The largest change for the worse that the bounds leave possible.
     var worstCase: Double? { interval.map { max(worsening(by: $0.lower), worsening(by: $0.upper)) } }
 
-    /// Whether the bounds leave a change for the worse of the resolution's size possible.
+    /// Whether the bounds or the mean leave a change for the worse of the resolution's size possible.
     var isUnresolved: Bool {
         guard let worstCase, let resolution else { return false }
-        return worstCase >= resolution
+        return max(worstCase, meanShift.map(worsening) ?? 0) >= resolution
     }
 
     /// The metric in people's words, with its kind of operation.

@@ -44,6 +44,8 @@ public struct MetricShift: Sendable, Codable, Hashable {
     public var reason: String
     /// The larger ± of two single trials, as a share; nil if there are more, or they have none.
     package var spread: Double?
+    /// The geometric mean of the pairs' differences. Unlike ``shift``, it moves with a few slow starts.
+    package var meanShift: Double?
     /// The metric's margin; nil in older files.
     package var margin: Double?
     /// The change for the worse that a pass rules out; nil for the control, and in older files.

@@ -29,6 +29,7 @@ package struct ShiftJudge: Sendable {
         guard let (a, b) = measured(metric, a, b) else { return unmeasured(metric, a, b) }
         let differences = zip(a, b).map { log($1) - log($0) }
         var shift = base(metric, samples: a.count, a, b)
+        shift.meanShift = mean(differences).map { expm1($0) }
         shift.noise = robustDeviation(differences).map { expm1($0) }
         let tail = options.isSequential ? looks.alpha(at: a.count) : tail
         let estimate = ShiftEstimate(pairs: differences, level: 1 - 2 * tail)

@@ -80,6 +80,15 @@ struct ComparisonTests {
         #expect(shift.verdict == .regressed && abs((shift.shift ?? 0) + 0.2) < 0.02)
     }
 
+    @Test("a few very slow starts are no pass, though the typical one is as fast")
+    func slowStarts() throws {
+        var records = try InventedTrials.blocks(40)
+        for block in [10, 20, 30, 40] {
+            records[3 * block - 2] = try InventedTrials.record(arm: .b, block: block, throughput: 1_000)
+        }
+        #expect(Comparison.paired(records, options: try looking(at: "throughput")).verdict == .inconclusive)
+    }
+
     @Test("the answer doesn't deny a difference that lies within the margin")
     func withinMargin() throws {
         var options = try looking(at: "throughput")
