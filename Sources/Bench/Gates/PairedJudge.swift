@@ -9,8 +9,8 @@ enum PairedJudge {
         let outcome = result.outcome
         var findings = outcome.cells.flatMap { self.findings(check, $0) }
         if let errors = outcome.cells.compactMap(\.errors).first ?? PairedResult.errors(of: result.change) {
-            findings.append(
-                .errors(errors, of: outcome.b))
+            let shared = PairedResult.errors(of: result.base) == nil ? "" : "; the base fails operations too"
+            findings.append(.errors(errors + shared, of: outcome.b))
         }
         func add(_ kind: GateOutcome) {
             findings.append(

@@ -19,6 +19,7 @@ struct SortedCell {
     var spreads: [ComparedMetric: Double] = [:]
     /// B's failed operations in words, if it has more than A.
     var errors: String?
+    var mayHaveMoreErrors = false
 }
 
 extension SortedCell {
@@ -62,6 +63,7 @@ struct FamilyJudgement {
     var isDecided: Bool {
         let all = judged()
         if all.contains(where: \.hasRegressed) { return true }
+        if cells.contains(where: \.mayHaveMoreErrors) { return false }
         return zip(cells, all).allSatisfy { cell, comparison in
             cell.soundness.isHopeless
                 || comparison.shifts.allSatisfy { shift in

@@ -24,9 +24,15 @@ package struct ErrorAccount {
     }
 
     /// Whether these trials failed more operations than their partners.
-    func exceeds(_ other: ErrorAccount) -> Bool {
-        let differences = zip(shares, other.shares).map(-)
-        return signedRankTest(differences, alternative: .greater).pValue <= Self.level
+    func exceeds(_ other: ErrorAccount) -> Bool { pValue(against: other) <= Self.level }
+
+    /// Whether they may have. Errors in two pairs are enough for that, if the partners have none.
+    func seemsToExceed(_ other: ErrorAccount) -> Bool {
+        pValue(against: other) <= 0.25 && shares.reduce(0, +) > 2 * other.shares.reduce(0, +)
+    }
+
+    private func pValue(against other: ErrorAccount) -> Double {
+        signedRankTest(zip(shares, other.shares).map(-), alternative: .greater).pValue
     }
 
     /// The servers' most frequent error.

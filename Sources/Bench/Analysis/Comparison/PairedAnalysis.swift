@@ -58,11 +58,17 @@ struct PairedAnalysis {
         for side in Arm.allCases {
             soundness.examine(all.filter { $0.plan.pairing?.arm == side }, of: side.rawValue, options)
         }
+        let errors = ErrorAccount(arm(.b))
+        let others = [arm(.a), arm(.control)].map(ErrorAccount.init)
+        let isSuspect = others.allSatisfy(errors.seemsToExceed)
+        if isSuspect, !others.allSatisfy(errors.exceeds) {
+            soundness.doubts.append("B may be worse, since \(errors.words)")
+        }
         var cell = SortedCell(
             title: CellTitle.text(a: all.first { $0.plan.pairing?.arm != .b }?.plan, b: arm(.b).first?.plan),
             a: arm(.a), b: arm(.b), control: arm(.control), soundness: soundness, options)
-        let errors = ErrorAccount(arm(.b))
-        if [arm(.a), arm(.control)].map(ErrorAccount.init).allSatisfy(errors.exceeds) { cell.errors = errors.words }
+        if others.allSatisfy(errors.exceeds) { cell.errors = errors.words }
+        cell.mayHaveMoreErrors = isSuspect
         return cell
     }
 

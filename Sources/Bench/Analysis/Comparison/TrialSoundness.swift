@@ -87,7 +87,7 @@ struct TrialSoundness {
         if sum == marks.count { isHopeless = true }
         let words = disturbed.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.map { "\($0.key) \($0.value)" }
         problems.append(
-            "\(Self.count(sum, of: marks.count)) of \(side) were disturbed (\(words.joined(separator: ", ")))")
+            "\(Self.count(sum, of: marks.count)) of \(side) were not valid (\(words.joined(separator: ", ")))")
     }
 
     private static func count(_ part: Int, of all: Int) -> String { "\(part) of \(all) trials" }

@@ -84,4 +84,10 @@ struct ChangeJudgementTests {
         #expect(failing.outcome == .passed && failing.sentence.hasSuffix("warning: 'paired' failed."))
         #expect(try report("on-failure: warn", arms: [.b], Self.violate).outcome == .violated)
     }
+
+    @Test("errors in a few blocks of the change alone are no pass")
+    func rareErrors() throws {
+        let report = try report(arms: [.b]) { if $0.plan.pairing?.block ?? 0 > 9 { Self.fail(0.001, in: &$0) } }
+        #expect(report.outcome == .inconclusive && report.checks[0].objections[0].reason.contains("the log is closed"))
+    }
 }
