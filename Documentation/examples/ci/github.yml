@@ -14,6 +14,7 @@ jobs:
       - uses: actions/checkout@v6
         with:
           fetch-depth: 0
+          submodules: recursive
       - name: Install coordbench
         run: |
           curl -fsSL "$COORDBENCH_ARCHIVE" -o "$RUNNER_TEMP/coordbench.tar.gz"

@@ -11,7 +11,9 @@ package enum BuildCommand {
         let scratch = try ScratchSpace()
         defer { withExtendedLifetime(scratch) {} }
         let log = "\(scratch.path)/output"
-        let group = try ProcessGroup("set -e\n" + command, in: folder, output: log, environment: [:])
+        // In a hook, these variables would let a build's git write to the user's index.
+        let script = "set -e; unset GIT_DIR GIT_WORK_TREE GIT_INDEX_FILE; " + command
+        let group = try ProcessGroup(script, in: folder, output: log, environment: [:])
         defer { group.end(withinNanoseconds: 1_000_000_000) }
         let deadline = ContinuousClock.now + limit
         while group.status == nil, !interruption.isRequested, ContinuousClock.now < deadline { usleep(20_000) }

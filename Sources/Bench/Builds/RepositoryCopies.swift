@@ -38,21 +38,50 @@ package final class RepositoryCopies {
         }
         let folder = try newFolder()
         try export(commit, of: top, to: folder)
+        try redirectLinks(in: folder)
         return (folder, commit)
     }
 
     /// Returns the folder of the work tree's files as they are now, without those that git ignores.
     package func copyWorkTree() throws(BuildError) -> String {
         let folder = try newFolder()
-        let listed = try run(Self.git(in: top) + ["ls-files", "-z", "--cached", "--others", "--exclude-standard"])
-        var status = stat()
-        let names = Set(listed.split(separator: "\0").map(String.init)).sorted().filter { name in
-            lstat("\(top)/\(name)", &status) == 0 && !"\(top)/\(name)".hasPrefix(scratch.path)
-        }
+        let names = try files(in: "")
         // A build tool needs the times of the files, to see that a program among them is out of date.
         let copy = ["env", "-C", top, "cp", "-RP", "--preserve=mode,timestamps", "--parents", "-t", folder, "--"]
         for start in stride(from: 0, to: names.count, by: 200) { try run(copy + names[start...].prefix(200)) }
+        try redirectLinks(in: folder)
         return folder
+    }
+
+    /// The files of the repository or of a submodule, by their paths from the top.
+    private func files(in prefix: String) throws(BuildError) -> [String] {
+        let listed = try run(
+            Self.git(in: "\(top)/\(prefix)") + ["ls-files", "-z", "--cached", "--others", "--exclude-standard"])
+        var names: [String] = []
+        for name in Set(listed.split(separator: "\0").map { prefix + $0 }).sorted() {
+            var status = stat()
+            let path = "\(top)/\(name)"
+            guard lstat(path, &status) == 0, !path.hasPrefix(scratch.path) else { continue }
+            let isRepository = status.st_mode & S_IFMT == S_IFDIR && Self.isRepository(path)
+            names += isRepository ? try files(in: name + "/") : [name]
+        }
+        return names
+    }
+
+    private static func isRepository(_ folder: String) -> Bool {
+        FileManager.default.fileExists(atPath: "\(folder)/.git")
+    }
+
+    /// An absolute link into the work tree would let the base run the change's files.
+    private func redirectLinks(in folder: String) throws(BuildError) {
+        for link in try run(["find", folder, "-type", "l", "-lname", "/*", "-print0"]).split(separator: "\0").map(
+            String.init)
+        {
+            let target = URL(fileURLWithPath: link).resolvingSymlinksInPath().path
+            if (target + "/").hasPrefix(top + "/") {
+                try run(["ln", "-sfn", folder + target.dropFirst(top.count), link])
+            }
+        }
     }
 
     /// The paths of all copies are equally long, since a path's length can change a program's speed.
@@ -68,12 +97,37 @@ package final class RepositoryCopies {
         let git = Self.git(in: repository, index: "\(scratch.path)/index")
         try run(git + ["read-tree", commit])
         try run(git + ["checkout-index", "--all", "--force", "--prefix=\(folder)/"])
-        for line in try run(git + ["ls-files", "-z", "--stage"]).split(separator: "\0") where line.hasPrefix("160000 ")
-        {
-            let path = line.drop { $0 != "\t" }.dropFirst()
-            guard FileManager.default.fileExists(atPath: "\(repository)/\(path)/.git") else { continue }
-            try export(String(line.split(separator: " ")[1]), of: "\(repository)/\(path)", to: "\(folder)/\(path)")
+        let present = try submodules(Self.git(in: repository)).map { "\(repository)/\($0.path)" }
+        for (path, commit) in try submodules(git) {
+            if present.contains("\(repository)/\(path)"), !Self.isRepository("\(repository)/\(path)") { continue }
+            // The change may have moved it.
+            let source = present.filter(Self.isRepository).first {
+                (try? run(Self.git(in: $0) + ["cat-file", "-e", commit])) != nil
+            }
+            guard let source else {
+                throw .unknownRevision(
+                    commit, reason: "the submodule \(path) needs it; fetch it, or name a folder with the base")
+            }
+            try export(commit, of: source, to: "\(folder)/\(path)")
         }
+    }
+
+    private func submodules(_ git: [String]) throws(BuildError) -> [(path: String, commit: String)] {
+        let lines = try run(git + ["ls-files", "-z", "--stage"]).split(separator: "\0").filter {
+            $0.hasPrefix("160000 ")
+        }
+        return lines.map { line in (String(line.drop { $0 != "\t" }.dropFirst()), String(line.split(separator: " ")[1]))
+        }
+    }
+
+    /// Whether git knows a file.
+    package static func tracks(_ file: String) -> Bool {
+        let place = URL(fileURLWithPath: file)
+        let question =
+            git(in: place.deletingLastPathComponent().path) + [
+                "ls-files", "--error-unmatch", "--", place.lastPathComponent,
+            ]
+        return (try? ChildProgram.runTool(question))?.status == 0
     }
 
     /// Returns a program's standard output, however long it is.

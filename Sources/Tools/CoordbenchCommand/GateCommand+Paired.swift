@@ -91,9 +91,18 @@ struct GateComparison {
         } catch let error where !interruption.isRequested {
             let isUnnamed = base == nil && check.comparesVersions && error is ScenarioError
             let reason = "\(error)" + (isUnnamed ? "; name the base, as in --base git:main" : "")
-            if check.excusesBase { throw BrokenBase(reason) }
+            if check.excusesBase, !isMisnamed(baseOf: design) { throw BrokenBase(reason) }
             throw isUnnamed ? ScenarioError(reason, at: .commandLine("gate")) : error
         }
+    }
+
+    /// Whether a file is missing because `--base` is a wrong folder, or was forgotten in a repository.
+    private func isMisnamed(baseOf design: PairedDesign) -> Bool {
+        guard let versions, base?.hasPrefix("git:") != true else { return false }
+        let missing = design.cells.compactMap(\.b.systemFile).filter {
+            versions.counterpart(of: $0, in: versions.base) == nil
+        }
+        return missing.contains { base != nil || RepositoryCopies.tracks($0) }
     }
 
     /// Whether a trial also fails by itself. Otherwise the sides were in each other's way, as with a fixed port.

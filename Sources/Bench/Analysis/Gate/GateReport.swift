@@ -105,7 +105,7 @@ public struct CheckReport: Sendable, Codable {
     /// What a reader of a pass must know about this check.
     package var warning: String? {
         if excuses(outcome) { return "'\(name)' \(outcome == .failed ? "failed" : "is inconclusive")" }
-        return brokenBase == nil ? nil : "'\(name)' had no working base, so nothing was compared"
+        return brokenBase == nil ? nil : "'\(name)' had no working base, so speed wasn't judged"
     }
 
     /// The findings that aren't passes, the worst first.

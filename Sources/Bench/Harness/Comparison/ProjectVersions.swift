@@ -69,8 +69,9 @@ package final class ProjectVersions {
                 throw ScenarioError("it is no system file within \(root), so it has no base", at: .commandLine(source))
             }
             let file = try SystemFile.read(source)
-            let words = [file.build, file.start].compactMap(\.self).flatMap { $0.split { " \n\t'\"=;".contains($0) } }
-            guard words.contains(where: { ($0 + "/").hasPrefix(root + "/") }) else { continue }
+            let commands = [file.build, file.start].compactMap(\.self).joined(separator: " ")
+            let words = " \(commands) ".replacing("\\ ", with: " ").replacing(/[\s'"=;:]/, with: " ")
+            guard words.contains(" \(root)/") || words.contains(" \(root) ") else { continue }
             throw ScenarioError(
                 "its commands name \(root), so the base would run the change; use relative paths",
                 at: .commandLine(source))
@@ -81,16 +82,26 @@ package final class ProjectVersions {
         URL(fileURLWithPath: source).deletingLastPathComponent().path
     }
 
+    /// A system file in another version. If the change has renamed or moved it, it is the one that is gone now.
+    package func counterpart(of source: String, in version: Version) -> String? {
+        guard let path = relative(Self.folder(of: source)) else { return nil }
+        let same = version.folder + path + URL(fileURLWithPath: source).lastPathComponent
+        if AtomicFile.exists(same) { return same }
+        let all = copies == nil ? [] : FileManager.default.subpaths(atPath: version.folder) ?? []
+        let gone = all.filter { !AtomicFile.exists("\(root)/\($0)") }.map { "\(version.folder)/\($0)" }.filter(
+            SystemFile.describesSystem)
+        return gone.count == 1 ? gone[0] : nil
+    }
+
     /// The same trials with a version's own system files, which are built.
     package func trials(_ trials: [PlannedTrial], of version: Version, _ interruption: Interruption) throws
         -> [PlannedTrial]
     {
         guard let title = version.title else { return trials }
         return try trials.map { trial in
-            guard let source = trial.systemFile, let path = relative(Self.folder(of: source)) else { return trial }
+            guard let source = trial.systemFile else { return trial }
             var own = trial
-            let file = version.folder + path + URL(fileURLWithPath: source).lastPathComponent
-            guard AtomicFile.exists(file) else {
+            guard let file = counterpart(of: source, in: version) else {
                 throw ScenarioError("\(title) has no such file", at: .commandLine(source))
             }
             own.systemFile = file

@@ -84,4 +84,21 @@ struct RepositoryGateTests {
             """)
         #expect(result.output == "2\n", "\(result.testDescription)")
     }
+
+    @Test("the base keeps its own files despite a renamed system file and an absolute link, and can't be forgotten")
+    func renamed() async throws {
+        let result = try await Command.script(
+            Self.project + """
+                echo old >real
+                ln -sf "$PWD/real" version
+                commit .
+                echo new >real
+                git mv mine.yaml other.yaml
+                sed -i 's/mine.yaml/other.yaml/; s/kind: paired/&, on-broken-base: warn/' gate.yaml
+                coordbench gate gate.yaml --base git:HEAD --output ../out >&2
+                echo $(sort ../log)
+                coordbench gate gate.yaml --output ../out >&2
+                """)
+        #expect(result.status == 64 && result.output == "new old\n", "\(result.testDescription)")
+    }
 }
