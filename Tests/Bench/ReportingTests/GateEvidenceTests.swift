@@ -48,8 +48,11 @@ struct GateEvidenceTests {
     func feeds() throws {
         let files = try TrackerFeeds.files(of: slower()).mapValues { Data($0.utf8) }
         let bencher = try JSONDecoder().decode(
-            [String: [String: [String: Double]]].self, from: try #require(files["bencher.json"]))
+            [String: [String: [String: Double]]].self, from: try #require(files["bencher-v0.json"]))
         #expect(bencher.values.map { $0["throughput"] } == [["value": 500, "lower_value": 500, "upper_value": 500]])
+        let newer = try JSONDecoder().decode(
+            [String: [[String: [String: [String: Double]]]]].self, from: try #require(files["bencher.json"]))
+        #expect(newer.compactMapValues { $0.first?["measures"] } == bencher)
         struct Entry: Decodable {
             let name, unit: String
             let value: Double

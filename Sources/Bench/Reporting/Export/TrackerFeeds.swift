@@ -35,7 +35,8 @@ enum TrackerFeeds {
             ]
         }
         return [
-            "bencher.json": try JSONText.of(bencher, path: report.gate),
+            "bencher.json": try JSONText.of(bencher.mapValues { [["measures": $0]] }, path: report.gate),
+            "bencher-v0.json": try JSONText.of(bencher, path: report.gate),
             "bigger-is-better.json": try JSONText.of(
                 all.filter { $0.metric.direction == .higher }.map(entry), path: report.gate),
             "smaller-is-better.json": try JSONText.of(
@@ -52,7 +53,11 @@ enum TrackerFeeds {
     }
 
     private static func series(of check: CheckReport) -> [Series] {
-        let sound = check.trials.ofChange.filter { $0.verdict.isCorrect && $0.validity.isValid }
+        // A tracker refuses an empty feed, and shared runners are often noisy.
+        let tolerated: Set<Validity.Reason> = [.noisyHost, .notSteady]
+        let sound = check.trials.ofChange.filter {
+            $0.verdict.isCorrect && tolerated.isSuperset(of: $0.validity.refusals)
+        }
         return CellTrials.of(sound).flatMap { trials in
             measures.compactMap { measure, name -> Series? in
                 guard let metric = Metric.named(name) else { return nil }
