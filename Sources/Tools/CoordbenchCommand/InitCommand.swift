@@ -49,6 +49,11 @@ struct InitCommand: ParsableCommand {
             }
         guard !files.isEmpty else { throw CatalogueError.cannotRun("init") }
         if let ci, let text = Distribution.current.starters[ci.source] { files.append((place + ci.path, text)) }
+        if let ci, AtomicFile.exists(place + ci.path) {
+            throw ScenarioError(
+                "\(place + ci.path) exists; leave --ci out, and copy the job from Documentation/examples/\(ci.source)",
+                at: .commandLine("--ci"))
+        }
         if let taken = files.first(where: { AtomicFile.exists($0.path) }) {
             throw ScenarioError(
                 "\(taken.path) exists; name a new folder, as in 'coordbench init \(kind) example'",

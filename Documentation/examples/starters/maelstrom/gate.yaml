@@ -7,7 +7,7 @@ checks:
       - verdict == correct
 
   # The base is that of --base git:main, or else base/mine.yaml.
-  - name: no slower than the base
+  - name: speed
     kind: paired
     trials: {systems: mine.yaml, key-count: 100, duration: 200ms, warm-up: 100ms}    # a JVM needs a longer warm-up
     margin: {throughput: 5%, p50: 5%, p99: 25%}

@@ -4,7 +4,7 @@ import Statistics
 
 /// The small table at the top of a gate's report, worst first.
 enum GateOverview {
-    private struct Row {
+    private struct Row: Hashable {
         let outcome: GateOutcome
         var isWarning = false
         let check: String
@@ -17,7 +17,7 @@ enum GateOverview {
     private static let mostRowsOfCheck = 3
 
     static func blocks(of report: GateReport) -> [Block] {
-        let all = report.checks.flatMap(rows).sorted { $0.rank > $1.rank }
+        let all = report.checks.flatMap(rows).uniqued().sorted { $0.rank > $1.rank }
         var table = Table(["outcome", "check", "result"], [])
         table.rows = all.prefix(mostRows).map { row in
             [
@@ -32,7 +32,11 @@ enum GateOverview {
 
     private static func rows(of check: CheckReport) -> [Row] {
         let warning = check.brokenBase.map {
-            [Row(outcome: .passed, isWarning: true, check: check.name, result: String($0.prefix { !$0.isNewline }))]
+            [
+                Row(
+                    outcome: .passed, isWarning: true, check: check.name,
+                    result: String($0.prefix { !$0.isNewline }).replacing("; its last output:", with: ""))
+            ]
         }
         var shown = check.findings.filter { $0.outcome == check.outcome }
         // A problem of the whole comparison is why its metrics are undecided.
@@ -53,9 +57,10 @@ enum GateOverview {
     }
 
     private static func words(of finding: GateFinding, in check: CheckReport) -> String {
-        if let shift = finding.shift, let estimate = shift.shift, shift.interval != nil {
-            let values = "\(ShiftPieces.value(shift.a, shift)) → \(ShiftPieces.value(shift.b, shift))"
-            return "\(shift.title) \(ShiftWords.signed(estimate)) (\(values)): \(shift.finding)"
+        if let shift = finding.shift, let estimate = shift.shift, let bounds = shift.interval {
+            let range = "\(ShiftWords.signed(bounds.lower)) to \(ShiftWords.signed(bounds.upper))"
+            let claim = shift.verdict == .noChangeShown ? shift.finding : "\(shift.finding) (\(range))"
+            return "\(shift.title) \(ShiftWords.signed(estimate)): \(claim)"
         }
         if finding.outcome == .violated, check.kind == .stored, let story = check.violation { return story.name }
         guard check.kind == .stored, finding.outcome != .inconclusive,

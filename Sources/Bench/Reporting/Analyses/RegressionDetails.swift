@@ -42,7 +42,7 @@ enum RegressionDetails {
             let hasMoved = [.regressed, .improved].contains(shift.verdict) || shift.a == 0 || shift.b == 0
             return [
                 shift.title, ShiftPieces.value(shift.a, shift), ShiftPieces.value(shift.b, shift),
-                hasMoved ? shift.shift.map(ShiftWords.signed) ?? "yes" : "not shown",
+                hasMoved ? shift.shift.map(ShiftWords.signed) ?? "yes" : "–",
             ]
         }
         return rows.isEmpty ? [] : [.table(Table(["servers' cost", "#base", "#change", "#moved"], rows))]
