@@ -205,7 +205,8 @@ struct InterleavingTests {
         "under a threshold, only trials without servers keep their blocks",
         arguments: [("[raft, unreplicated]", 0), ("[ring, 'ring[vnodes=16]']", 1)])
     func wholeWindows(systems: String, interleavings: Int) throws {
-        var plan = try ScenarioFixtures.plan(of: systems, "clients: 2")
+        let scenario = try ScenarioFile.parse("trials: [{systems: \(systems)}]", path: "s.yaml")
+        var plan = try Plan([scenario], catalogue: .all)
         #expect(plan.interleavings.count == 1)
         plan.keepWindowsWhole()
         #expect(plan.interleavings.count == interleavings)
