@@ -45,6 +45,10 @@ final class PostgreSQLConnection: Connection {
     private var isWriting = false
     private var awaited: (work: Pending?, then: (Result<Rows, Refusal>) -> Void)?
     private var outcome = Result<Rows, Refusal>.success(Rows())
+    /// The arguments of a statement as libpq takes them. All statements use the same memory.
+    private var joined: [UInt8] = []
+    private var starts = [UnsafePointer<CChar>?](repeating: nil, count: mostArguments)
+    private var lengths = [Int32](repeating: 0, count: mostArguments)
 
     /// - Parameter greeting: the query of ``PostgreSQLGreeting``; nil if the connection is known to be direct.
     init(
@@ -170,17 +174,18 @@ final class PostgreSQLConnection: Connection {
         then: @escaping (Result<Rows, Refusal>) -> Void
     ) {
         expect(work, then)
-        var joined: [UInt8] = []
-        joined.reserveCapacity(arguments.reduce(1) { $0 + $1.count })
+        joined.removeAll(keepingCapacity: true)
         for argument in arguments { argument.withUnsafeBytes { joined += $0 } }
+        // An empty array may have no address, and libpq takes that for NULL.
+        joined.append(0)
         let status = joined.withUnsafeBytes { region in
             var next = region.baseAddress?.assumingMemoryBound(to: CChar.self)
-            let starts = arguments.map { argument in
-                defer { next = next?.advanced(by: argument.count) }
-                return next
+            for (place, argument) in arguments.enumerated() {
+                starts[place] = next
+                lengths[place] = Int32(argument.count)
+                next = next?.advanced(by: argument.count)
             }
-            let lengths = arguments.map { Int32($0.count) }
-            let count = Int32(starts.count)
+            let count = Int32(arguments.count)
             // The unnamed statement travels with its arguments, so both reach the same session.
             return isPooled
                 ? pq.PQsendQueryParams(handle, statement.text, count, statement.types, starts, lengths, Self.binary, 1)
@@ -189,7 +194,8 @@ final class PostgreSQLConnection: Connection {
         didSend(status)
     }
 
-    private static let binary: [Int32] = [1, 1, 1]
+    private static let mostArguments = 3
+    private static let binary = [Int32](repeating: 1, count: mostArguments)
 
     private func failing(_ work: Pending, _ then: @escaping (Rows) -> Void) -> (Result<Rows, Refusal>) -> Void {
         { [self] result in
@@ -237,7 +243,7 @@ final class PostgreSQLConnection: Connection {
             let (start, count) = (pq.PQgetvalue(result, row, 0), pq.PQgetlength(result, row, 0))
             rows.values.append(Bytes(copying: UnsafeRawBufferPointer(start: start, count: Int(count))))
         }
-        rows.changed = Int64(Self.text(pq.PQcmdTuples(result))) ?? 0
+        rows.changed = pq.PQcmdTuples(result).map { atoll($0) } ?? 0
         outcome = .success(rows)
     }
 
