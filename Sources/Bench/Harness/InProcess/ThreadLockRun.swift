@@ -119,7 +119,7 @@ enum ThreadLockRun {
     static func notes(onCrowdingIn measured: Measurements) -> [String] {
         guard let processors = measured.host?.processorCount, measured.plan.clients > processors else { return [] }
         return [
-            "\(measured.plan.clients) threads share \(processors) processors: a thread that has the lock, or is next, "
+            "\(measured.plan.clients) threads share \(processors) processor\(processors == 1 ? "" : "s"): a thread that has the lock, or is next, "
                 + "may not be running, and the others wait for the scheduler"
         ]
     }
