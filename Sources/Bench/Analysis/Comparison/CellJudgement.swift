@@ -20,6 +20,8 @@ struct SortedCell {
     /// B's failed operations in words, if it has more than A.
     var errors: String?
     var mayHaveMoreErrors = false
+    /// An error that only B's servers have given.
+    var newError: String?
 }
 
 extension SortedCell {

@@ -9,6 +9,9 @@ package struct ErrorAccount {
     /// level, and ten pairs can reach it.
     private static let level = 0.001
 
+    /// The pairs for which a comparison goes on if one side has a new error, so that a rare one can show in a window.
+    static let pairsAfterNewError = 40
+
     package init(_ records: [TrialRecord]) { self.records = records.filter(\.plan.faults.isEmpty) }
 
     private var shares: [Double] {
@@ -30,6 +33,15 @@ package struct ErrorAccount {
     func seemsToExceed(_ other: ErrorAccount) -> Bool {
         pValue(against: other) <= 0.25 && shares.reduce(0, +) > 2 * other.shares.reduce(0, +)
     }
+
+    /// An error that these servers gave and the others never did, also outside the windows; nil if there is none.
+    func newError(beside others: [ErrorAccount]) -> String? {
+        let kind = { (text: String) in text.filter { !$0.isNumber } }
+        let known = Set(others.flatMap(\.texts).map(kind))
+        return texts.first { !known.contains(kind($0)) }
+    }
+
+    private var texts: [String] { records.flatMap { $0.serverErrors ?? [] }.map(\.text) }
 
     private func pValue(against other: ErrorAccount) -> Double {
         signedRankTest(zip(shares, other.shares).map(-), alternative: .greater).pValue

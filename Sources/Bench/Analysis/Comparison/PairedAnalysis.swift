@@ -30,8 +30,12 @@ struct PairedAnalysis {
         return ComparisonOutcome(
             a: labels[.a] ?? "A", b: labels[.b] ?? "B", isPaired: true, options: options, cells: family.judged(),
             notes: Self.notes(records, cells.reduce(0) { $0 + $1.soundness.sharedDisturbances }, options)
-                + Self.versions(records),
+                + Self.versions(records) + newErrors,
             isViolated: records.contains { $0.verdict.isViolated })
+    }
+
+    private var newErrors: [String] {
+        family.cells.filter { $0.errors == nil }.compactMap(\.newError).uniqued().map { "only B had this error: \($0)" }
     }
 
     /// Names the version of each side that is a real system.
@@ -68,7 +72,11 @@ struct PairedAnalysis {
             title: CellTitle.text(a: all.first { $0.plan.pairing?.arm != .b }?.plan, b: arm(.b).first?.plan),
             a: arm(.a), b: arm(.b), control: arm(.control), soundness: soundness, options)
         if others.allSatisfy(errors.exceeds) { cell.errors = errors.words }
-        cell.mayHaveMoreErrors = isSuspect
+        // Different systems have different errors.
+        if arm(.a).first?.plan.system?.system == arm(.b).first?.plan.system?.system {
+            cell.newError = errors.newError(beside: others)
+        }
+        cell.mayHaveMoreErrors = isSuspect || (cell.newError != nil && whole.count < ErrorAccount.pairsAfterNewError)
         return cell
     }
 

@@ -26,6 +26,19 @@ struct SequentialTests {
         #expect((1...10).filter { Comparison.isDecided(Array(records.prefix(3 * $0)), options: options) } == [9])
     }
 
+    @Test("an error that only B has keeps it going, even outside the windows", arguments: [false, true])
+    func newError(isShared: Bool) throws {
+        let options = try ComparisonOptions(metrics: [ComparedMetric(parsing: "throughput")])
+        var records = try InventedTrials.blocks(9)
+        for place in records.indices {
+            records[place].plan.pairing?.isSequential = true
+            guard isShared || records[place].plan.pairing?.arm == .b else { continue }
+            records[place].serverErrors = [ServerErrorRecord(server: "node 0", text: "reset \(place)", count: 1)]
+        }
+        #expect(Comparison.isDecided(records, options: options) == isShared)
+        #expect(Comparison.paired(records, options: options).notes.contains { $0.hasPrefix("only B") } != isShared)
+    }
+
     /// The verdicts of 100 gates with a margin of 5 %, on a machine with drift and outliers.
     private func verdicts(shift: Double, deviation: Double) throws -> [ChangeVerdict] {
         var options = try ComparisonOptions(metrics: [ComparedMetric(parsing: "throughput")], margin: 0.05, level: 0.05)
