@@ -12,14 +12,20 @@ extension MetricShift {
         }
     }
 
-    /// The largest change for the worse that the bounds leave possible.
-    var worstCase: Double? { interval.map { max(worsening(by: $0.lower), worsening(by: $0.upper)) } }
+    /// The differences that the bounds leave possible, and the mean, which a few slow starts can move beyond them.
+    private var possible: [Double]? { interval.map { [$0.lower, $0.upper, meanShift ?? $0.lower] } }
 
-    /// Whether the bounds or the mean leave a change for the worse of the resolution's size possible.
+    /// The largest change for the worse that is possible.
+    var worstCase: Double? { possible?.map(worsening).max() }
+
+    /// Whether a change for the worse of the resolution's size is possible.
     var isUnresolved: Bool {
         guard let worstCase, let resolution else { return false }
-        return max(worstCase, meanShift.map(worsening) ?? 0) >= resolution
+        return worstCase >= resolution
     }
+
+    /// Whether the typical start or the mean is worse than the margin.
+    var seemsWorse: Bool { [shift, meanShift].compactMap(\.self).contains { worsening(by: $0) > margin ?? 0 } }
 
     /// The metric in people's words, with its kind of operation.
     package var title: String {
@@ -38,8 +44,7 @@ extension MetricShift {
     }
 
     private var claim: String {
-        guard let interval, let worstCase else { return verdict.rawValue }
-        let reach = max(-interval.lower, interval.upper)
+        guard let interval, let worstCase, let reach = possible?.map(abs).max() else { return verdict.rawValue }
         let differs = interval.lower > 0 || interval.upper < 0
         if reach == 0 { return "equal" }
         if !differs, reach < resolution ?? .infinity { return "equal within \(ShiftWords.percent(reach))" }

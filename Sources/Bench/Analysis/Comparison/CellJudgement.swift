@@ -69,8 +69,8 @@ struct FamilyJudgement {
         return zip(cells, all).allSatisfy { cell, comparison in
             cell.soundness.isHopeless
                 || comparison.shifts.allSatisfy { shift in
-                    guard let estimate = shift.shift, shift.interval != nil else { return true }
-                    if shift.verdict == .noChangeShown { return shift.worsening(by: estimate) <= shift.margin ?? 0 }
+                    guard shift.interval != nil else { return true }
+                    if shift.verdict == .noChangeShown { return !shift.seemsWorse }
                     return shift.verdict.isDifference
                 }
         }

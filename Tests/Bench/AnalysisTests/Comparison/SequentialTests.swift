@@ -39,6 +39,18 @@ struct SequentialTests {
         #expect(Comparison.paired(records, options: options).notes.contains { $0.hasPrefix("only B") } != isShared)
     }
 
+    @Test("a few slow starts widen the claim of a pass, and keep it going")
+    func slowStarts() throws {
+        let options = try ComparisonOptions(metrics: [ComparedMetric(parsing: "throughput")], margin: 0.05)
+        let a = (0..<40).map { 1_000 + Double($0) / 10 }
+        let b = a.reversed().enumerated().map { $0 < 4 ? $1 / 2 : $1 }
+        let cell = SortedCell(
+            title: "", metrics: options.metrics, a: [a], b: [b], control: [a], soundness: TrialSoundness())
+        let family = FamilyJudgement(options: options, isPaired: true, cells: [cell])
+        #expect(!family.isDecided)
+        #expect(family.judged()[0].shifts[0].finding == "equal within 6.7 %")
+    }
+
     /// The verdicts of 100 gates with a margin of 5 %, on a machine with drift and outliers.
     private func verdicts(shift: Double, deviation: Double) throws -> [ChangeVerdict] {
         var options = try ComparisonOptions(metrics: [ComparedMetric(parsing: "throughput")], margin: 0.05, level: 0.05)
