@@ -293,7 +293,8 @@ let package = Package(
         .target(
             name: "CoordbenchCommand",
             dependencies: [
-                "Analysis", "Builds", "ByteCoding", "CJemalloc", "Gates", "Harness", "Health", "InputFiles",
+                "Analysis", "Builds", "ByteCoding", "CJemalloc", "Deployments", "Gates", "Harness", "Health",
+                "InputFiles",
                 "Isolation", "LoadGeneration", "LoopbackRuntime", "Measurement", "Placement", "ProtocolKit", "RESP",
                 "RESPServers", "RankJobs", "Ranks", "Records", "Reporting", "Simulation", "SystemFiles", "ThreadLocks",
                 "Torture", "UserText", "Verification", "Workload",

@@ -120,14 +120,16 @@ package final class RepositoryCopies {
         }
     }
 
-    /// Whether git knows a file.
+    /// Whether git knows a file. If git can't say, any file in a repository counts.
     package static func tracks(_ file: String) -> Bool {
         let place = URL(fileURLWithPath: file)
         let question =
             git(in: place.deletingLastPathComponent().path) + [
                 "ls-files", "--error-unmatch", "--", place.lastPathComponent,
             ]
-        return (try? ChildProgram.runTool(question))?.status == 0
+        if let status = try? ChildProgram.runTool(question).status, status == 0 || status == 1 { return status == 0 }
+        let steps = place.resolvingSymlinksInPath().pathComponents
+        return steps.indices.contains { isRepository(steps[...$0].joined(separator: "/")) }
     }
 
     /// Returns a program's standard output, however long it is.

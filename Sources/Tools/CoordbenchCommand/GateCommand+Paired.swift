@@ -1,3 +1,4 @@
+import Deployments
 import Analysis
 import Builds
 import Gates
@@ -68,9 +69,11 @@ struct GateComparison {
             if check.excusesBase, failure.trial.pairing?.arm != .b, isChangeSound, try failsAlone(failure.trial) {
                 throw BrokenBase("the base doesn't run: \(failure.error)")
             }
-            guard design.comparesBuilds else { throw failure.error }
-            let arm = failure.trial.pairing?.arm ?? .a
-            throw BuildError.incompatible(title: design.side(of: arm).label, reason: "\(failure.error)")
+            let label = design.side(of: failure.trial.pairing?.arm ?? .a).label
+            if design.comparesBuilds { throw BuildError.incompatible(title: label, reason: "\(failure.error)") }
+            guard ExitStatus(for: failure.error) == .unavailable else { throw failure.error }
+            let side = failure.trial.pairing?.arm == .b ? "change" : "base"
+            throw DeploymentError("the \(side), \(label), doesn't run: \(failure.error)")
         }
         if run.isInterrupted { throw EndedWith(status: .interrupted) }
         var outcome = Comparison.paired(run.results.records, options: options)
@@ -111,7 +114,12 @@ struct GateComparison {
             for: [trial], in: folder, catalogue: .offered, executable: Terminal.executable, allocations: .unavailable,
             interruption)
         defer { scheduler.close() }
-        return (try? scheduler.record(of: scheduler.member(trial))) == nil && !interruption.isRequested
+        do {
+            _ = try scheduler.record(of: scheduler.member(trial))
+            return false
+        } catch let error where ExitStatus(for: error) == .unavailable {
+            return !interruption.isRequested
+        }
     }
 
     /// The check's trials, once each: blocks repeat them.

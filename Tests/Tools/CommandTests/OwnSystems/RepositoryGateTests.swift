@@ -101,4 +101,18 @@ struct RepositoryGateTests {
                 """)
         #expect(result.status == 64 && result.output == "new old\n", "\(result.testDescription)")
     }
+
+    @Test("a change that doesn't start is named, and a git that fails excuses no base")
+    func blame() async throws {
+        let result = try await Command.script(
+            Self.project + """
+
+                sed -i 's/kind: paired/&, on-broken-base: warn/' gate.yaml
+                echo 'exit(1)' >source.py
+                coordbench gate gate.yaml --base git:HEAD --output ../out
+                echo broken >.git/index
+                coordbench gate gate.yaml --output ../out
+                """)
+        result.expect(status: 64, error: "the change, the work tree, doesn't run")
+    }
 }
