@@ -81,7 +81,7 @@ package struct SystemFile: Sendable {
     package static let clusterVariables = ["NODES", "PEERS", "OTHER_PEERS", "ADDRESSES", "DATA", "DURABILITY"]
 
     /// The file or the node, as the user named it.
-    package let source: String
+    package var source: String
     /// The folder in which its commands run.
     package var folder: String
     package let name: String

@@ -31,7 +31,9 @@ package final class SystemFileShelf: Sendable {
         return try put(file)
     }
 
-    private func put(_ file: SystemFile) throws(ScenarioError) -> CatalogueEntry {
+    /// Lets a file stand for its source from now on.
+    @discardableResult
+    func put(_ file: SystemFile) throws(ScenarioError) -> CatalogueEntry {
         var entry = CatalogueEntry(try describe(file))
         entry.file = file.source
         entries.withLock { $0[file.source] = entry }
@@ -41,13 +43,6 @@ package final class SystemFileShelf: Sendable {
 
     /// The files that have been read.
     var all: [SystemFile] { files.withLock { Array($0.values) } }
-
-    /// Lets a file's commands run in another folder from now on.
-    func move(_ file: SystemFile, to folder: String) throws(ScenarioError) {
-        var moved = file
-        moved.folder = folder
-        _ = try put(moved)
-    }
 
     /// Sets who is told that a build begins.
     package func onBuild(_ tell: @escaping @Sendable (String) -> Void) { note.withLock { $0 = tell } }

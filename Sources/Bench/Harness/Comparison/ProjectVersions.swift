@@ -56,10 +56,16 @@ package final class ProjectVersions {
         return full.hasPrefix(root + "/") ? full.dropFirst(root.count) : nil
     }
 
-    /// Lets the commands of a user's file run in the change's folder, in every check.
+    /// Lets the change's version stand for a user's file, in every check.
     private func adopt(_ file: SystemFile) throws {
         guard let path = relative(file.folder), AtomicFile.exists(change.folder + path) else { return }
-        try catalogue.files?.move(file, to: change.folder + path)
+        var own = file
+        own.folder = change.folder + path
+        if change.title != nil, let other = counterpart(of: file.source, in: change) {
+            own = try SystemFile.read(other)
+            own.source = file.source
+        }
+        try catalogue.files?.put(own)
     }
 
     /// Refuses trials for which both versions would run the same program.

@@ -115,4 +115,18 @@ struct RepositoryGateTests {
                 """)
         result.expect(status: 64, error: "the change, the work tree, doesn't run")
     }
+
+    @Test("a stored check runs the candidate's own system file")
+    func candidate() async throws {
+        let result = try await Command.script(
+            Self.project + """
+
+                sed -i 's/^checks: ./&{kind: stored, trials: {systems: mine.yaml}, require: verdict == correct}, /' gate.yaml
+                sed -i 's/^build: .*/build: exit 7/' mine.yaml
+                commit .
+                sed -i 's/exit 7/exit 8/' mine.yaml
+                coordbench gate gate.yaml --base git:HEAD~1 --candidate git:HEAD --output ../out
+                """)
+        result.expect(status: 69, error: "exit code 7")
+    }
 }
