@@ -70,6 +70,7 @@ struct StoredJudge {
         let isLowerBound = trials.records.contains { Self.isLowerBound(condition, in: $0) }
         let what = "\(condition.leftSide) is \(isLowerBound ? "at least " : "")\(ValueText.of(value))\(unit)\(middle)"
         finding.value = ValueText.of(value)
+        if isLowerBound { finding.isLowerBound = true }
         let objection = values.isEmpty || metric.name == "verdict" ? nil : Self.objection(to: trials)
         let isHarmless = Self.canOnlyWorsen(condition, in: trials)
         if isLowerBound, case .number(let least) = value, trials.records.allSatisfy(Self.hasOnlyOutage),

@@ -142,6 +142,7 @@ struct FamilyJudgement {
         }
         if cell.longestWaits.count == 2 { comparison.longestWaitsNanoseconds = cell.longestWaits }
         comparison.errors = cell.errors
+        if cell.soundness.isViolated { comparison.isViolated = true }
         comparison.sentence = CellWords.sentence(comparison, isPaired: isPaired)
         return comparison
     }

@@ -42,6 +42,8 @@ public struct CellComparison: Sendable, Codable, Hashable {
     package var longestWaitsNanoseconds: [Double]?
     /// B's failed operations in words, if it has more than A. That is a regression.
     package var errors: String?
+    /// True if a trial broke its promise; otherwise nil.
+    package var isViolated: Bool?
     /// The finding in a sentence or two.
     public var sentence: String
 

@@ -35,6 +35,8 @@ public struct GateFinding: Sendable, Codable, Hashable {
     public var outcome: GateOutcome
     /// The value found, as text in the metric's unit; nil if there is none.
     public var value: String?
+    /// True if the real value may be higher; otherwise nil.
+    package var isLowerBound: Bool?
     /// The bound, as text.
     public var bound: String?
     /// The outcome in a sentence with its numbers.

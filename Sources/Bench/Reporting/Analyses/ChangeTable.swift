@@ -38,7 +38,7 @@ enum ChangeTable {
     }
 
     private static func verdict(on shift: MetricShift, in cell: CellComparison) -> Table.Cell {
-        if cell.problems.contains(where: { $0.contains(" violated ") }) {
+        if cell.isViolated == true {
             return Table.Cell(text: "VIOLATED", tone: .bad)
         }
         if shift.verdict == .inconclusive, !cell.problems.isEmpty { return Table.Cell(text: "not valid", tone: .doubt) }

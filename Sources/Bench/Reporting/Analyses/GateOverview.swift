@@ -67,7 +67,7 @@ enum GateOverview {
             let metric = (try? Threshold(parsing: finding.condition, for: .require))?.metric,
             let value = finding.value.flatMap(Double.init)
         else { return finding.reason }
-        let least = finding.reason.contains(" is at least ") ? "at least " : ""
+        let least = finding.isLowerBound == true ? "at least " : ""
         return "\(finding.condition): it is \(least)\(HumanUnits.text(value, of: metric))"
     }
 }
