@@ -144,7 +144,9 @@ public struct GateReport: Sendable, Codable {
 
     /// Names the checks that rest on trials that aren't valid, after a space; empty if there are none.
     private var reservation: String {
-        checks.compactMap { check in check.invalidTrials.map { " In '\(check.name)', \($0)." } }.joined()
+        checks.compactMap { check in
+            check.invalidTrials.map { " In '\(check.name)', \($0), which that check tolerates." }
+        }.joined()
     }
 
     /// The outcome in a sentence.

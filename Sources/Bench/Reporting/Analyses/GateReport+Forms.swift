@@ -77,7 +77,9 @@ extension GateReport {
         // Show the shifts even for a pass, since they reveal how sensitive the check was.
         for (subject, findings) in check.findings.filter({ $0.shift != nil }).orderedGroups(by: \.subject) {
             var table = ShiftPieces.table(findings.compactMap(\.shift))
-            table.caption = "\(subject); \(findings[0].shift?.samples ?? 0) pairs"
+            let windows = check.trials.map(\.plan.windowNanoseconds).uniqued().map(Quantity.describe(nanoseconds:))
+            let length = windows.count == 1 ? " of \(windows[0]), each on new servers" : ""
+            table.caption = "\(subject); \(findings[0].shift?.samples ?? 0) pairs" + length
             blocks.append(.table(table))
         }
         if !check.remarks.isEmpty { blocks.append(.sentences(check.remarks.map { Sentence(text: $0) })) }
@@ -93,7 +95,10 @@ extension CheckReport {
     var violation: ViolationStory? { trials.lazy.compactMap(ViolationStory.init).first }
 
     /// The notes, and which trials aren't valid.
-    var remarks: [String] { notes + (invalidTrials.map { [$0] } ?? []) }
+    var remarks: [String] {
+        guard let invalidTrials else { return notes }
+        return notes + [invalidTrials + (outcome == .inconclusive ? "" : "; the outcome allows for that")]
+    }
 }
 
 extension GateOutcome {
