@@ -29,9 +29,14 @@ struct CompareFolders {
         }
         let places = folders.map { URL(fileURLWithPath: $0).resolvingSymlinksInPath().standardizedFileURL.path }
         if places[0] == places[1] { throw ComparisonError.sameFolder(folders[0]) }
-        let (a, b) = (try ResultsFolder.load(from: folders[0]), try ResultsFolder.load(from: folders[1]))
-        for results in [a, b] { _ = try results.complete() }
-        let result = try Comparison.unpaired(a, b, options: options)
+        let sides = try folders.map { folder in
+            guard let results = try GateFolder.resultsOfGateOrRun(in: folder) else {
+                throw RecordError.notResults(path: folder)
+            }
+            _ = try results.complete()
+            return results
+        }
+        let result = try Comparison.unpaired(sides[0], sides[1], options: options)
         let place = try RunPlace.make(.comparison, title: "compare \(folders.joined(separator: " "))", output: output)
         defer { Terminal.leave(place) }
         place.measured()

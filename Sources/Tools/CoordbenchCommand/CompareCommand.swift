@@ -113,7 +113,8 @@ struct CompareCommand: ParsableCommand {
         var options = try judgement.options
         options.allowsDebugBuild = allowDebug
         let folders = subjects.filter {
-            AtomicFile.exists("\($0)/run.json") || $0.prefix { $0 != "[" }.contains("/") && !Self.isScenario($0)
+            AtomicFile.exists("\($0)/run.json") || AtomicFile.exists("\($0)/gate.json")
+                || $0.prefix { $0 != "[" }.contains("/") && !Self.isScenario($0)
         }
         guard folders.isEmpty else {
             try refuseMixture(folders)

@@ -52,14 +52,12 @@ struct HistoryCommand: ParsableCommand {
         var runs: [ResultsHistory.Run] = []
         var problems: [RecordError] = []
         for folder in folders {
-            let isGate = !AtomicFile.exists("\(folder)/run.json") && AtomicFile.exists("\(folder)/gate.json")
             if !AtomicFile.exists("\(folder)/run.json"), AtomicFile.exists("\(folder)/comparison.json") {
                 Terminal.note("\(folder) is left out: it contains a comparison")
                 continue
             }
             do throws(RecordError) {
-                guard let loaded = isGate ? try Self.results(ofGate: folder) : try ResultsFolder.load(from: folder)
-                else {
+                guard let loaded = try GateFolder.resultsOfGateOrRun(in: folder) else {
                     Terminal.note("\(folder) is left out: it contains a gate without trials")
                     continue
                 }
@@ -79,19 +77,6 @@ struct HistoryCommand: ParsableCommand {
         if let svg { try AtomicFile.write(try HistoryReport.text(of: history, format: .svg), to: svg) }
         try Terminal.report(problems, isDamage: !problems.isEmpty)
         if history.series.isEmpty { throw EndedWith(status: .inconclusive) }
-    }
-
-    /// The change's trials in all checks of a gate, as one run; nil if it has measured nothing.
-    private static func results(ofGate folder: String) throws(RecordError) -> LoadedResults? {
-        var all: LoadedResults?
-        for name in AtomicFile.names(in: folder).sorted() where AtomicFile.exists("\(folder)/\(name)/run.json") {
-            var own = try ResultsFolder.load(from: "\(folder)/\(name)")
-            own.path = folder
-            own.records = (all?.records ?? []) + own.records.ofChange
-            own.problems += all?.problems ?? []
-            all = own
-        }
-        return all
     }
 
     /// Parses `--metric` into an operation kind and a metric.

@@ -55,7 +55,9 @@ struct RepositoryGateTests {
                 before=$(state)
                 coordbench gate gate.yaml --base git:HEAD --output ../out >&2
                 echo $? $(sort ../log) $(ls ../temporary)
-                [ "$before" = "$(state)" ]
+                [ "$before" = "$(state)" ] || exit
+                cd .. && cp -r out again
+                coordbench compare out again | grep -q throughput
                 """)
         #expect(result.status == 0 && result.output == "5 new old\n", "\(result.testDescription)")
     }
