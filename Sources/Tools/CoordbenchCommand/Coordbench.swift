@@ -1,3 +1,4 @@
+import Health
 import ArgumentParser
 import Glibc
 import Harness
@@ -94,6 +95,7 @@ public nonisolated func runCoordbench(_ systems: SystemCatalogue) -> Never {
     } catch let ended as EndedWith {
         exit(Launch.status(for: ended.status).rawValue)
     } catch {
+        exitIfMonitored(after: error)
         guard let status = ExitStatus(for: error) else { exitAsParser(error) }
         // An error of usage quotes input that couldn't be read, whose passwords are known only by their form.
         Terminal.note("Error: \(status == .usage ? Credentials.hidden(in: "\(error)") : "\(error)")")
@@ -160,6 +162,15 @@ struct CommandNameError: Error, CustomStringConvertible {
         "no command '\(word)'\(NearestName.question(for: word, among: names)) There are: "
             + names.joined(separator: ", ")
     }
+}
+
+/// A monitor that runs `doctor` takes no other exit codes than its own, and reads only standard output.
+private nonisolated func exitIfMonitored(after error: any Error) {
+    guard Coordbench.exitCode(for: error) != .success, let format = HealthFormat(in: CommandLine.arguments.dropFirst()),
+        let text = format.text(ofError: Credentials.hidden(in: Coordbench.message(for: error)))
+    else { return }
+    try? Terminal.write(text)
+    exit(ExitStatus(HealthFinding.Level.unknown).rawValue)
 }
 
 /// Lets the argument parser print help, the version or a usage error, and reports any other error as a bug.

@@ -55,16 +55,7 @@ struct DoctorCommand: ParsableCommand {
     }
 
     func run() throws {
-        guard connect.isEmpty else {
-            do {
-                return try checkCluster()
-            } catch  where !(error is EndedWith) {
-                // A monitor takes no other exit code, and reads only standard output.
-                guard let text = format.text(ofError: error) else { throw error }
-                try Terminal.write(text)
-                throw EndedWith(status: ExitStatus(HealthFinding.Level.unknown))
-            }
-        }
+        guard connect.isEmpty else { return try checkCluster() }
         let findings = try MachineState.look(at: folder).findings
         try Terminal.write(format == .json ? JSONText.of(findings) : Self.text(of: findings, width: Terminal.width))
         if findings.contains(where: { $0.level == .bad }) { throw EndedWith(status: .inconclusive) }

@@ -10,6 +10,13 @@ import UserText
 enum HealthFormat: String, ExpressibleByArgument, CaseIterable {
     case text, json, nagios, prometheus
 
+    /// The format that a command line of `doctor` asks for, even if the rest of it is wrong.
+    init?(in arguments: ArraySlice<String>) {
+        let words = arguments.flatMap { $0.split(separator: "=") }
+        guard words.first == "doctor", let flag = words.dropLast().lastIndex(of: "--format") else { return nil }
+        self.init(rawValue: String(words[flag + 1]))
+    }
+
     func text(of report: HealthReport, in style: TextStyle) throws -> String {
         switch self {
         case .text: report.lines(in: style).joined(separator: "\n")
@@ -20,8 +27,8 @@ enum HealthFormat: String, ExpressibleByArgument, CaseIterable {
     }
 
     /// What a monitor reads if the check can't begin; nil in the other formats.
-    func text(ofError error: any Error) -> String? {
-        let reason = Printable.line(String(KnownSecrets.masked("\(error)").prefix(900))).replacing("|", with: "/")
+    func text(ofError message: String) -> String? {
+        let reason = Printable.line(String(KnownSecrets.masked(message).prefix(900))).replacing("|", with: "/")
         return switch self {
         case .text, .json: nil
         case .nagios: "UNKNOWN - \(reason)"

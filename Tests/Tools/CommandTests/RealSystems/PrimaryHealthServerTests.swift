@@ -44,10 +44,12 @@ struct PrimaryHealthServerTests {
             try await own.shell("redis-cli -p \(other) config set maxmemory-policy volatile-lru maxmemory 100kb")
             try await Health.of("127.0.0.1:\(other) --read-only").expect("space", "failure", "is full")
                 .expect("failover", "unknown", "weren't asked")
-            let wrong = try await Command.run([
-                "doctor", "--connect", "127.0.0.1:\(lone)", "--format", "nagios", "--accept", "x",
-            ])
-            #expect(wrong.status == 3 && wrong.output.hasPrefix("UNKNOWN - "), "\(wrong)")
+            for flag in ["--accept=x", "--no-such-flag"] {
+                let wrong = try await Command.run([
+                    "doctor", "--connect", "127.0.0.1:\(lone)", "--format", "nagios", flag,
+                ])
+                #expect(wrong.status == 3 && wrong.output.hasPrefix("UNKNOWN - "), "\(wrong)")
+            }
             try await own.shell("redis-cli -p \(lone) client pause 15000 write")
             try await Health.of("127.0.0.1:\(lone)").expect("writes", "failure", "no answer")
         }
