@@ -46,6 +46,7 @@ CCLIENT_LIBRARY(NGHTTP2Functions, "libnghttp2.so.14", CCLIENT_NGHTTP2)
     X(SSL_CTX_set_default_passwd_cb) X(SSL_new) X(SSL_free) X(SSL_set_bio) X(SSL_set_connect_state)                 \
     X(SSL_set1_host) X(SSL_ctrl) X(SSL_set_alpn_protos) X(SSL_do_handshake) X(SSL_read) X(SSL_write)                \
     X(SSL_get_error) X(SSL_get_verify_result) X(X509_verify_cert_error_string) X(BIO_new) X(BIO_s_mem) X(BIO_read)  \
+    X(SSL_get0_verified_chain) X(OPENSSL_sk_num) X(OPENSSL_sk_value) X(X509_get0_notAfter) X(ASN1_TIME_to_tm)       \
     X(BIO_write) X(ERR_get_error) X(ERR_reason_error_string) X(ERR_clear_error)
 CCLIENT_LIBRARY(OpenSSLFunctions, "libssl.so.3", CCLIENT_OPENSSL)
 
@@ -55,7 +56,7 @@ CCLIENT_LIBRARY(OpenSSLFunctions, "libssl.so.3", CCLIENT_OPENSSL)
     X(PQsetnonblocking) X(PQsetNoticeProcessor) X(PQsendQuery) X(PQsendQueryPrepared) X(PQflush) X(PQconsumeInput)  \
     X(PQsendQueryParams) X(PQbackendPID)                                                                            \
     X(PQisBusy) X(PQgetResult) X(PQresultStatus) X(PQresultErrorField) X(PQntuples) X(PQgetvalue) X(PQgetlength)    \
-    X(PQcmdTuples) X(PQclear) X(PQtransactionStatus)
+    X(PQcmdTuples) X(PQclear) X(PQtransactionStatus) X(PQsslStruct)
 CCLIENT_LIBRARY(LibPQFunctions, "libpq.so.5", CCLIENT_LIBPQ)
 
 #endif

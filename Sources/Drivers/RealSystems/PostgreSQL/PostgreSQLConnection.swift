@@ -102,6 +102,9 @@ final class PostgreSQLConnection: Connection {
         case PGRES_POLLING_WRITING: try watch(CLINUX_WRITABLE)
         case PGRES_POLLING_OK:
             isConnected = true
+            if let tell = seat.hub.onHandshake, !hasOlderOpenSSL {
+                tell(self, OpaquePointer(pq.PQsslStruct(handle, "OpenSSL")))
+            }
             _ = pq.PQsetnonblocking(handle, 1)
             try watch(CLINUX_READABLE)
             if let greetingQuery { handshake(greetingQuery, then: greet) } else { setUp() }

@@ -33,6 +33,11 @@ final class Control: Sendable {
         }
     }
 
+    /// See ``ClientHub/onHandshake``.
+    func onHandshake(_ tell: @escaping @Sendable (Connection, OpaquePointer?) -> Void) {
+        hub.loop.queue.sync { hub.onHandshake = tell }
+    }
+
     /// Asks one server. An error names it.
     @inline(never) @_semantics("optimize.sil.specialize.generic.never")
     func ask<Value: Sendable>(

@@ -85,6 +85,8 @@ class StreamConnection: Connection {
         guard let channel else { return }
         do throws(Failure) {
             guard let tls else { return try digest(channel.inbound.readable) { channel.inbound.consume($0) } }
+            let isNew = !hasBegun
+            defer { if isNew { seat.hub.onHandshake?(self, tls.handle) } }
             try tls.receive(channel.inbound.readable)
             channel.inbound.removeAll()
             flushLater()

@@ -72,7 +72,7 @@ final class TLSSession {
     /// The bytes that are still to be encrypted.
     var output = ByteWriter()
     private(set) var isEstablished = false
-    private let handle: OpaquePointer?
+    let handle: OpaquePointer?
     private let (fromServer, toServer) = (ssl.BIO_new(ssl.BIO_s_mem()), ssl.BIO_new(ssl.BIO_s_mem()))
     private let context: TLSContext
 
@@ -127,6 +127,7 @@ final class TLSSession {
             return error.contains("certificate")
                 ? "the server refuses the client (\(error)); check cert and key" : error
         }
+        if check == X509_V_ERR_CERT_HAS_EXPIRED { return "the server's certificate has expired" }
         let isName = [X509_V_ERR_HOSTNAME_MISMATCH, X509_V_ERR_IP_ADDRESS_MISMATCH].contains(Int32(check))
         return
             "the server's certificate isn't accepted (\(String(cString: text))); set \(isName ? "servername" : "cacert")"
