@@ -60,6 +60,9 @@ final class RedisConnection: StreamConnection {
         switch answer {
         case .error(let line) where line.text.hasPrefix("NOAUTH"):
             end(.notDone(.rejected, "it wants a password; set REDISCLI_AUTH to it"))
+        // After a failed snapshot, a server refuses only PING and writes.
+        case .error(let line) where line.text.hasPrefix("MISCONF") && [.guide, .sentinel].contains(purpose):
+            becomeReady()
         case .error(let line) where !line.text.hasPrefix("NOPERM"): end(.notDone(.noLeader, shown(line)))
         case .array(let role) where role.first != .bulk("master"):
             end(.notDone(.noLeader, "it is no longer the primary"))
