@@ -15,7 +15,7 @@ extension HealthFinding {
             \.element
         ).joined(separator: "; ")
         guard ["timed_out", "timed out", "no answer", "deadline exceeded"].contains(where: { text.contains($0) }) else {
-            return withoutLoad(text, advice: "--read-only leaves this check out.")
+            return withoutLoad(text, advice: "The check needs room, and a login that may write under --key-prefix.")
         }
         return [
             HealthFinding(
