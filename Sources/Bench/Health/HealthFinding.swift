@@ -20,9 +20,11 @@ package struct HealthFinding: Sendable, Encodable {
 
     /// The subjects, in the order of a report.
     package enum Subject: String, Sendable, Encodable, CaseIterable {
-        case members, failover, elections, latency, lag, writes, answers, space, connections, sync, replication
-        case eviction, wraparound, cleanup
+        case members, data, failover, elections, latency, lag, writes, answers, space, connections, sync, replication
+        case eviction, wraparound, archive, prepared, certificate, cleanup
     }
+
+    private enum CodingKeys: CodingKey { case subject, level, found, advice, source }
 
     package let subject: Subject
     package var level: Level
@@ -32,12 +34,25 @@ package struct HealthFinding: Sendable, Encodable {
     /// The source of the limit or the rule; nil if the finding needs none.
     package let source: String?
 
+    /// Names a state that is normal for a moment. The finding counts only if the check has begun with that state too.
+    private(set) var passingState: String?
+
     /// The texts may quote servers.
     package init(_ level: Level, _ subject: Subject, _ found: String, advice: String? = nil, source: String? = nil) {
         let clean = { (text: String) in Printable.line(String(KnownSecrets.masked(text).prefix(600))) }
         (self.level, self.subject, self.found) = (level, subject, clean(found))
         (self.advice, self.source) = (advice.map(clean), source)
     }
+
+    /// The same finding, if a state lasts throughout the check.
+    package func ifLasting(_ state: String) -> HealthFinding {
+        var finding = self
+        finding.passingState = state
+        return finding
+    }
+
+    /// Whether it bears on the cluster's state. Unknown members, writes or answers leave open whether it serves.
+    var counts: Bool { level > .unknown || (level == .unknown && [.members, .writes, .answers].contains(subject)) }
 
     /// The finding if only replicas that weren't asked could take over.
     package static let unaskedReplicas = HealthFinding(

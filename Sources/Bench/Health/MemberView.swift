@@ -1,0 +1,44 @@
+/// The cluster as one server sees it at one moment.
+package struct MemberView: Sendable {
+    /// The things that servers must agree on. A difference in one explains those in the later ones.
+    package enum Topic: Sendable, CaseIterable {
+        case cluster
+        /// Only a leader states it, by a text that tells it from other servers.
+        case leadership
+        case members
+        /// The leader that the server follows or is.
+        case leader
+        /// Which member has which keys.
+        case placement
+    }
+
+    /// A figure that is equal on all servers with the same data.
+    package struct Digest: Sendable {
+        /// Its name for people, such as `revision`.
+        let kind: String
+        let value: String
+        /// The point of the history that it stands for. Only digests of one point are compared.
+        let point: String
+        /// Whether the server has read value and point in one step. Otherwise a write may have come between them.
+        let isExact: Bool
+
+        package init(_ kind: String, _ value: String, at point: String, isExact: Bool = false) {
+            self.kind = kind
+            self.value = value
+            self.point = point
+            self.isExact = isExact
+        }
+    }
+
+    let name: String
+    /// Views with different scopes, such as those of two shards, aren't compared.
+    let scope: String
+    /// A topic is missing if the server doesn't know or show it.
+    package var claims: [Topic: String] = [:]
+    package var digests: [Digest] = []
+
+    package init(of name: String, scope: String = "") {
+        self.name = name
+        self.scope = scope
+    }
+}
