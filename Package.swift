@@ -483,7 +483,8 @@ let package = Package(
         .testTarget(
             name: "RealSystemsTests",
             dependencies: [
-                "ByteCoding", "Harness", "InputFiles", "KeyValue", "LoopbackRuntime", "ProtocolKit", "RealSystems",
+                "ByteCoding", "Harness", "Health", "InputFiles", "KeyValue", "LoopbackRuntime", "ProtocolKit",
+                "RealSystems", "Records",
                 "SystemFiles", "Transactional", "Watching", "Workload",
             ], path: "Tests/Drivers/RealSystemsTests", swiftSettings: tests),
         .testTarget(

@@ -1,3 +1,5 @@
+import Records
+
 /// One member of running servers at one moment.
 package struct MemberLook: Sendable {
     package enum State: Sendable, Hashable {
@@ -33,6 +35,8 @@ package struct MemberLook: Sendable {
     package var readNanoseconds: UInt64?
     /// Whether it counts as up only because others are connected to it. A process that hangs keeps its connections.
     package var isPresumed = false
+    /// Whether it counts as down although it runs, because it answers every request with an error.
+    package var isRefusing = false
     var isLagging = false
 
     package init(identity: String, name: String? = nil) { (self.identity, self.name) = (identity, name ?? identity) }
@@ -119,7 +123,22 @@ package struct ClusterLook: Sendable {
     /// One group, or one for each shard.
     package var groups: [MemberGroup]
 
-    package init(version: String?, groups: [MemberGroup]) { (self.version, self.groups) = (version, groups) }
+    /// The views of all servers that have answered, members or not.
+    var views: [MemberView]
+    /// For each server with TLS, the first end among its certificate and those of its authorities.
+    package var certificateEnds: [String: WallTime] = [:]
+
+    package init(version: String?, groups: [MemberGroup], views: [MemberView]) {
+        self.version = version
+        self.groups = groups
+        self.views = views
+    }
+
+    /// The number of members that may be up, and whose data another such member has too.
+    package var holders: Int {
+        let counts = groups.filter { $0.scheme != .idle }.map { $0.members.count { $0.role != .gateway && !$0.isDown } }
+        return counts.filter { $0 > 1 }.reduce(0, +)
+    }
 
     package var members: [MemberLook] { groups.flatMap(\.members) }
     /// Whether a server has answered.

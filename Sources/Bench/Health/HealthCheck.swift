@@ -12,6 +12,8 @@ import Synchronization
 package struct HealthCheck {
     /// The times from the start until which members are looked at, at least and at most, and at which the load is stopped.
     private static let times = (least: UInt64.seconds(5), most: UInt64.seconds(10), load: UInt64.seconds(18))
+    /// The least time between the first findings and the last, which tells a lasting state from a passing one.
+    private static let shortestWatch = UInt64.seconds(3)
     private static let pauseMilliseconds = 250
     private static let load: [(field: TrialSetting, values: [String])] = [
         (.inFlight, ["1"]), (.keyCount, ["8"]), (.valueSize, ["64"]),
@@ -47,8 +49,11 @@ package struct HealthCheck {
     /// See ``Inspector/delays()``.
     package func delays() throws -> ClusterDelays { try inspector.delays() }
 
-    /// - Parameter writes: whether there is a load.
-    package func run(writes: Bool) -> HealthReport {
+    /// - Parameters:
+    ///   - writes: whether there is a load.
+    ///   - hashes: whether even a large store is hashed.
+    package func run(writes: Bool, hashes: Bool) throws -> HealthReport {
+        if hashes { try inspector.allowFullHash() }
         let start = MonotonicClock.now()
         var history = MemberHistory(inspector.look(), at: start)
         func look() {
@@ -60,26 +65,50 @@ package struct HealthCheck {
             !interruption.isRequested && MonotonicClock.now() < start + limit
         }
         // An election may be under way.
-        while !history.last.isServing, history.last.isReached, hasTime(until: Self.times.least) { look() }
+        while !history.last.isServing || history.isInDispute, history.last.isReached, hasTime(until: Self.times.least) {
+            look()
+        }
         let first = findings(in: history)
-        let load = writes ? startLoad(on: history.last, after: first, until: start + Self.times.load) : nil
-        while load?.isRunning == true || hasTime(until: history.isSettled ? Self.times.least : Self.times.most) {
+        let least = max(Self.times.least, min(Self.times.load, MonotonicClock.now() - start + Self.shortestWatch))
+        let load = writes ? startLoad(in: history, after: first, until: start + Self.times.load) : nil
+        var end: UInt64 {
+            if history.isInDispute { return Self.times.load }
+            return history.isSettled ? least : max(least, Self.times.most)
+        }
+        while load?.isRunning == true || hasTime(until: end) {
             guard load?.isRunning == true || history.looks.count < 2 || history.looks.contains(where: \.look.isReached)
             else { break }
             look()
         }
+        let all = history.conclusion(first: first, last: findings(in: history), load: load?.findings ?? [])
         return HealthReport(
             product: history.last.version ?? inspector.rules.product, addresses: trial.connect, history: history,
-            findings: findings(in: history) + (load?.findings ?? []))
+            findings: all, notExamined: unexamined(in: history, writes: writes))
     }
 
     private func findings(in history: MemberHistory) -> [HealthFinding] {
         let look = history.last
-        return HealthFinding.all(in: history, inspector.rules) + (look.isReached ? inspector.findings(on: look) : [])
+        return HealthFinding.all(in: history, inspector.rules, addresses: trial.connect.count)
+            + (look.isReached ? inspector.findings(on: look) : [])
     }
 
-    private func startLoad(on look: ClusterLook, after findings: [HealthFinding], until end: UInt64) -> LightLoad {
-        if let obstacle = findings.first(where: { $0.level == .failure || !look.isReached }) {
+    private func unexamined(in history: MemberHistory, writes: Bool) -> [String] {
+        let look = history.last
+        guard look.isReached else { return [] }
+        var all = inspector.unexamined(in: look)
+        if !writes { all.insert("real writes and their answers", at: 0) }
+        if look.holders > 1, !history.data.hasDigests { all.append("whether the copies of the data are equal") }
+        if look.holders > 1, !look.certificateEnds.isEmpty { all.append("the certificates between members") }
+        return all + ["free disk space"]
+    }
+
+    private func startLoad(in history: MemberHistory, after findings: [HealthFinding], until end: UInt64) -> LightLoad {
+        let look = history.last
+        if !history.disagreements.isEmpty || history.data.isOpen || history.data.hasDiverged {
+            return LightLoad(HealthFinding.withoutLoad("no load was sent, because the members disagreed"))
+        }
+        if let obstacle = findings.first(where: { ($0.level == .failure && $0.passingState == nil) || !look.isReached })
+        {
             return LightLoad(HealthFinding.withoutLoad("no load was sent, because at the start \(obstacle.found)"))
         }
         let unfit = look.members.filter { $0.state != .up || $0.trouble != nil }.compactMap(\.given)

@@ -2,12 +2,14 @@ import Records
 
 // The findings that all products share.
 extension HealthFinding {
-    static func all(in history: MemberHistory, _ rules: HealthRules) -> [HealthFinding] {
+    /// - Parameter addresses: the number of addresses under `--connect`.
+    static func all(in history: MemberHistory, _ rules: HealthRules, addresses: Int) -> [HealthFinding] {
         let look = history.last
-        guard look.isReached else { return [members(of: look)] }
+        let first = [members(of: look, addresses: addresses)] + certificates(look.certificateEnds, at: .now())
+        guard look.isReached else { return first }
         let quorums = look.groups.filter { $0.scheme == .quorum && $0.isLed }.map(failover)
         let others = [worst(of: quorums), elections(in: history), latency(in: history, rules), lag(in: history)]
-        return [members(of: look)] + others.compactMap(\.self)
+        return history.findingsOnAgreement + first + others.compactMap(\.self)
     }
 
     /// The members that aren't sound. Those with the same cause are named together.
@@ -16,17 +18,24 @@ extension HealthFinding {
             let names = few(same.map(\.name))
             return switch same[0].state {
             case .up: same.compactMap { member in member.trouble.map { "\(member.name) \($0)" } }
+            case .down(let reason) where same[0].isRefusing:
+                ["\(names) \(same.count == 1 ? "refuses" : "refuse") requests (\(reason))"]
             case .down(let reason): ["\(names) \(same.count == 1 ? "is" : "are") down (\(reason))"]
             case .hidden(let reason): ["\(names) can't be seen (\(reason))"]
             }
         }
     }
 
-    private static func members(of look: ClusterLook) -> HealthFinding {
+    private static func members(of look: ClusterLook, addresses: Int) -> HealthFinding {
         let (all, own) = (look.members, look.members.filter { $0.role != .gateway })
         let odd = oddities(among: all)
         let details = odd.prefix(3) + (odd.count > 3 ? ["likewise \(odd.count - 3) more"] : [])
         guard look.isReached else {
+            if all.contains(where: \.isRefusing) {
+                return HealthFinding(
+                    .failure, .members, details.joined(separator: "; "),
+                    advice: "Look that error up in the server's log.")
+            }
             let isRefused = all.contains(where: \.isHidden)
             return HealthFinding(
                 isRefused ? .unknown : .failure, .members, (["none answers"] + details).joined(separator: "; "),
@@ -35,16 +44,13 @@ extension HealthFinding {
                     : "Check the addresses, their scheme (such as etcd://) and the network, and start the servers.")
         }
         let leaders = look.groups.flatMap(\.leaders).map(\.name)
-        let isSplit = look.groups.contains { $0.scheme == .primary && $0.leaders.count > 1 }
         // A leader may take a while to notice that it is alone.
         let lacksQuorum = look.groups.contains { group in
             group.scheme == .quorum
                 && (spare(in: group).most < 0 || group.members.allSatisfy { $0.isDown || $0.trouble != nil })
         }
         let lead =
-            if isSplit {
-                "\(few(leaders)) all take writes"
-            } else if lacksQuorum {
+            if lacksQuorum {
                 "there is no quorum"
             } else if let group = look.groups.first(where: { !$0.isLed }) {
                 group.scheme == .quorum ? "there is no leader, so no quorum serves" : "no primary takes writes"
@@ -57,12 +63,10 @@ extension HealthFinding {
             (own.allSatisfy(\.isHidden) ? [] : ["\(up) of \(own.count) \(verb)"])
             + (presumed.isEmpty
                 ? [] : ["\(few(presumed)) \(presumed.count == 1 ? "is" : "are") connected, but not asked"])
-        let found = (count + [lead] + details).joined(separator: "; ")
-        if isSplit {
-            return HealthFinding(
-                .failure, .members, found,
-                advice: "If they are one cluster, stop all but one of them. Otherwise check each by itself.")
-        }
+        let rest = addresses - own.count { $0.given != nil } - all.count { $0.role == .gateway && !$0.isSound }
+        let gateways =
+            rest > 0 ? ["\(rest) \(rest == 1 ? "address only passes" : "addresses only pass") clients on"] : []
+        let found = (count + [lead] + details + gateways).joined(separator: "; ")
         if lacksQuorum || !look.isServing {
             return HealthFinding(
                 .failure, .members, found, advice: "Bring the members back, and check the network between them.")
@@ -162,6 +166,11 @@ extension HealthFinding {
             [.follower, .learner].contains($0.role) && !$0.isDown
         }
         guard look.isServing, !followers.isEmpty else { return nil }
+        if let ahead = followers.first(where: history.isAhead) {
+            return HealthFinding(
+                .warning, .lag, "\(ahead.name) has writes that the leader lacks",
+                advice: "Check whether it has followed another leader, or this one is stuck.")
+        }
         let lags = followers.compactMap { member in history.lag(of: member).map { (name: member.name, lag: $0) } }
         let longest = lags.max { $0.lag.nanoseconds < $1.lag.nanoseconds }
         let time = Quantity.describe(nanoseconds: longest?.lag.nanoseconds ?? 0)

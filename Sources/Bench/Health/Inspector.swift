@@ -1,3 +1,4 @@
+import InputFiles
 import Deployments
 import Records
 
@@ -14,6 +15,10 @@ package protocol Inspector: AnyObject, Sendable {
     func look() -> ClusterLook
     /// Judges what only this product has, such as its space and its settings. It is called before the load and after it.
     func findings(on look: ClusterLook) -> [HealthFinding]
+    /// The things that ``findings(on:)`` had no way to judge, each in a few words.
+    func unexamined(in look: ClusterLook) -> [String]
+    /// Lets looks compare hashes of all data, however much there is.
+    func allowFullHash() throws
     /// The options with which the system's load reaches the servers.
     var loadOptions: [String] { get }
     /// Measures the delays that an election timeout must cover.
@@ -23,13 +28,23 @@ package protocol Inspector: AnyObject, Sendable {
 extension Inspector {
     package var loadOptions: [String] { [] }
 
+    package func allowFullHash() throws {
+        throw ScenarioError("\(rules.product) has no such hash; leave it out", at: .commandLine("--hash"))
+    }
+
     /// Throws if a member is down or in trouble, even one that isn't under `--connect`.
     package func admitDrill() throws {
         let first = look()
         guard first.isReached else { return }
         // Some products learn of the other members with their findings.
         _ = findings(on: first)
-        guard let odd = look().members.first(where: { $0.isDown || $0.trouble != nil }) else { return }
+        let second = look()
+        if let split = Disagreement.all(among: second.views).first(where: Disagreement.all(among: first.views).contains)
+        {
+            throw DeploymentError(
+                "\(split.words), so a drill could stop the cluster; repair that first, or add --allow-harm")
+        }
+        guard let odd = second.members.first(where: { $0.isDown || $0.trouble != nil }) else { return }
         throw DeploymentError(
             "\(odd.name) \(odd.trouble ?? "is down"), so a drill could stop the cluster; repair that first, or add --allow-harm"
         )

@@ -6,9 +6,17 @@ struct MemberHistory {
     /// Each with the time of its start, and never empty.
     private(set) var looks: [(time: UInt64, look: ClusterLook)]
 
-    init(_ first: ClusterLook, at time: UInt64) { looks = [(time, first)] }
+    private(set) var data = DataAgreement()
 
-    mutating func add(_ look: ClusterLook, at time: UInt64) { looks.append((time, look)) }
+    init(_ first: ClusterLook, at time: UInt64) {
+        looks = []
+        add(first, at: time)
+    }
+
+    mutating func add(_ look: ClusterLook, at time: UInt64) {
+        looks.append((time, look))
+        data.add(look.views, at: time)
+    }
 
     /// Whether the last two looks agree, so that neither is a passing moment.
     var isSettled: Bool { looks.count > 2 && looks[looks.count - 1].look.shape == looks[looks.count - 2].look.shape }
@@ -18,7 +26,8 @@ struct MemberHistory {
         var look = looks[looks.count - 1].look
         for group in look.groups.indices {
             for (place, member) in look.groups[group].members.enumerated() {
-                look.groups[group].members[place].isLagging = lag(of: member)?.nanoseconds ?? 0 >= Self.longestLag
+                look.groups[group].members[place].isLagging =
+                    lag(of: member)?.nanoseconds ?? 0 >= Self.longestLag || isAhead(member)
             }
         }
         return look
@@ -55,6 +64,15 @@ struct MemberHistory {
             let since = led.first { $0.position > position && $0.time < time }?.time
             return (time - (since ?? time), since == first.time)
         }.max { $0.nanoseconds < $1.nanoseconds }
+    }
+
+    /// Whether the member has long had a position that its leader still hasn't reached.
+    func isAhead(_ member: MemberLook) -> Bool {
+        let seen = sightings(of: member)
+        guard let now = seen.last, let lead = now.group.leaders.first?.position,
+            let then = seen.last(where: { now.time - $0.time >= Self.longestLag })
+        else { return false }
+        return [then, now].allSatisfy { $0.own.position ?? 0 > lead }
     }
 
     /// The members that took over during the check, and whether a leader was missing or elected again.

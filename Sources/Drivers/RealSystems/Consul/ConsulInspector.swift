@@ -13,6 +13,7 @@ extension Consul {
 struct ConsulAgent: Sendable {
     let name: String
     let version: String
+    let datacenter: String?
     /// The address under which Raft knows a server; nil for a client agent.
     let peer: String?
     let isInMemory: Bool
@@ -25,6 +26,7 @@ struct ConsulAgent: Sendable {
             let tags = member["Tags"] as? [String: String], let host = member["Addr"] as? String
         else { return nil }
         (name, version) = (configuration["NodeName"] as? String ?? host, configuration["Version"] as? String ?? "")
+        datacenter = tags["dc"]
         peer = tags["role"] == "consul" ? "\(host.contains(":") ? "[\(host)]" : host):\(tags["port"] ?? "")" : nil
         isInMemory = (all["DebugConfig"] as? [String: Any])?["DevMode"] as? Bool == true
         raft = (all["Stats"] as? [String: Any])?["raft"] as? [String: String] ?? [:]
@@ -38,6 +40,10 @@ final class ConsulInspector: Inspector, @unchecked Sendable {  // one thread at 
         /// The leader's address in Raft; empty without one.
         var leader = ""
         var agent: ConsulAgent?
+        /// The servers in its own copy of Raft's configuration.
+        var peers: [String] = []
+        /// The index of the last write to its keys; nil if that has changed while it was asked.
+        var lastWrite: UInt64?
     }
 
     /// The answer to `/v1/operator/autopilot/health`.
@@ -78,15 +84,44 @@ final class ConsulInspector: Inspector, @unchecked Sendable {  // one thread at 
             }
             // Without a leader, a token can't be looked up, and these requests would wait.
             guard !leader.isEmpty else { return call.answer(Answer()) }
-            let start = MonotonicClock.now()
-            get(ConsulServers.path(ofPrefix: Consul.keyPrefix(for: survey.absentKey)) + "?stale", from: server, call) {
-                _ in
-                let time = MonotonicClock.now() - start
-                self.get("/v1/agent/self", from: server, call) {
-                    call.answer(Answer(readNanoseconds: time, leader: leader, agent: ConsulAgent($0.body)))
+            askForState(of: server, leader: leader, call)
+        }
+    }
+
+    private func askForState(of server: Int, leader: String, _ call: Call<Answer>) {
+        let read = ConsulServers.path(ofPrefix: Consul.keyPrefix(for: survey.absentKey)) + "?stale"
+        let start = MonotonicClock.now()
+        get(read, from: server, call) { [self] before in
+            var answer = Answer(readNanoseconds: MonotonicClock.now() - start, leader: leader)
+            get("/v1/agent/self", from: server, call) { [self] agent in
+                answer.agent = ConsulAgent(agent.body)
+                get(read, from: server, call) { [self] after in
+                    if after.status == 404, before.index == after.index { answer.lastWrite = after.index }
+                    get("/v1/status/peers?stale", from: server, call) { peers in
+                        answer.peers = (try? JSONDecoder().decode([String].self, from: Data(peers.body.array))) ?? []
+                        call.answer(answer)
+                    }
                 }
             }
         }
+    }
+
+    private func view(of server: Int, in answer: Answer) -> MemberView {
+        var view = MemberView(of: (answer.agent.map { "\($0.name) at " } ?? "") + servers.endpoints[server].text)
+        view.claims[.cluster] = answer.agent?.datacenter
+        if !answer.leader.isEmpty { view.claims[.leader] = answer.leader }
+        if !answer.peers.isEmpty { view.claims[.members] = answer.peers.sorted().joined(separator: ", ") }
+        if let raft = answer.agent?.raft, raft["fsm_pending"] == "0", let applied = raft["applied_index"],
+            let index = answer.lastWrite
+        {
+            view.digests = [MemberView.Digest("index of the last write", "\(index)", at: applied)]
+        }
+        return view
+    }
+
+    func unexamined(in look: ClusterLook) -> [String] {
+        guard look.holders > 1 else { return [] }
+        return ["the values", "the links between followers"] + (listing.autopilot.isEmpty ? ["autopilot's view"] : [])
     }
 
     private func refreshListing(from server: Int, hasLeader: Bool) {
@@ -136,7 +171,8 @@ final class ConsulInspector: Inspector, @unchecked Sendable {  // one thread at 
         var group = MemberGroup(.quorum, asked: asked, listed: peers.map { listed($0, leader: leader) })
         (group.isListed, group.election) = (!peers.isEmpty, guide.flatMap { term(answers[$0]) })
         group.hasHiddenLeader = leader != nil && peers.isEmpty && group.leaders.isEmpty
-        return ClusterLook(version: agents.first.map { "consul \($0.version)" }, groups: [group])
+        let views = answers.enumerated().compactMap { server, answer in answer.map { view(of: server, in: $0) } }
+        return survey.look(version: agents.first.map { "consul \($0.version)" }, groups: [group], views: views)
     }
 
     /// A server as autopilot sees it.

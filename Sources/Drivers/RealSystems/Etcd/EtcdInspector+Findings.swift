@@ -9,13 +9,6 @@ extension EtcdInspector {
             look.members.first { $0.identity == answers[server]?.id.map { String($0, radix: 16) } }?.name
                 ?? servers.endpoints[server].text
         }
-        let clusters = up.compactMap { server in
-            answers[server]?.view.status?.message(1).map { (name(server), $0.number(1)) }
-        }
-        if let other = clusters.first(where: { $0.1 != clusters[0].1 }) {
-            let found = "\(clusters[0].0) and \(other.0) are members of different clusters"
-            return [HealthFinding(.failure, .members, found, advice: "Check each cluster by itself.")]
-        }
         let flagged = pages("/debug/vars").filter { $0.text.contains(/-unsafe-no-fsync(=(true|1))?"/) }.map(\.server)
         let spaces = up.map { (name: name($0), space: space(of: $0)) }.sorted {
             $0.space.freeBytes ?? 0 < $1.space.freeBytes ?? 0
@@ -28,7 +21,7 @@ extension EtcdInspector {
                 "nothing wrong was seen, but \(HealthFinding.few(unasked)) wasn't asked".replacing(
                     "wasn't", with: unasked.count > 1 ? "weren't" : "wasn't"))
         }
-        return alarms(up) + spaces.map { Self.finding(on: $0.space, of: $0.name) }
+        return alarms(up) + missingLinks(in: look) + spaces.map { Self.finding(on: $0.space, of: $0.name) }
             + up.map { sync(of: $0, name($0), isFlagged: flagged.contains($0)) } + unseen
     }
 
@@ -38,7 +31,26 @@ extension EtcdInspector {
         return space
     }
 
+    /// Followers that reach only the leader serve well, but can't elect its successor.
+    private func missingLinks(in look: ClusterLook) -> [HealthFinding] {
+        let voters = look.members.filter { [.leader, .follower].contains($0.role) && $0.state == .up }
+        return metrics.sorted { $0.key < $1.key }.map(\.value.last).flatMap { page -> [HealthFinding] in
+            let id = page.series("etcd_server_id", by: "server_id").first?.label
+            let links = page.series("etcd_network_active_peers", by: "Remote").filter { $0.value > 0 }.map(\.label)
+            guard let own = voters.first(where: { $0.identity == id }), !links.isEmpty else { return [] }
+            return voters.filter { $0.identity != id && !links.contains($0.identity) }.map { other in
+                let found = "\([own.name, other.name].sorted().listed()) have no connection, so an election may fail"
+                return HealthFinding(
+                    .warning, .failover, found, advice: "Check their peer URLs, their certificates and the firewall."
+                ).ifLasting(found)
+            }
+        }
+    }
+
     private func alarms(_ up: [Int]) -> [HealthFinding] {
+        guard up.contains(where: { answers[$0]?.view.status != nil }) else {
+            return [HealthFinding(.unknown, .writes, "this login doesn't see the alarms, which stop writes")]
+        }
         let isCorrupt = up.contains {
             answers[$0]?.view.status?.list(8).contains { $0.text.contains("CORRUPT") } == true
         }

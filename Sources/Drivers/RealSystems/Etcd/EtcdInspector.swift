@@ -27,6 +27,8 @@ final class EtcdInspector: Inspector, @unchecked Sendable {  // one thread at a 
     /// Each server's first page of metrics and its latest.
     var metrics: [Int: (first: EtcdMetrics, last: EtcdMetrics)] = [:]
 
+    var hashing = EtcdHashing()
+
     init(_ servers: EtcdServers, _ survey: Survey) { (self.servers, self.survey) = (servers, survey) }
 
     /// Reads a key that doesn't exist. `then` gets the time, and the header unless the user may not read.
@@ -82,7 +84,7 @@ final class EtcdInspector: Inspector, @unchecked Sendable {  // one thread at a 
             views.contains { $0.status == nil } || (latest != nil && list == nil && group.leaders.isEmpty)
         group.election = latest?.term ?? answers.compactMap { $0?.header?.number(4) }.max()
         let version = views.lazy.compactMap(\.status).first.map { "etcd \($0.bytes(2))" }
-        return ClusterLook(version: version, groups: [group])
+        return survey.look(version: version, groups: [group], views: memberViews())
     }
 
     /// A member as the others see it.

@@ -9,40 +9,6 @@ extension PostgreSQL {
     }
 }
 
-/// The rows of ``PostgreSQLInspector``'s queries. Each is a kind and its fields, with tabs between them.
-struct PostgreSQLFacts: Sendable {
-    private let rows: [[String]]
-
-    init(_ texts: [String]) {
-        rows = texts.map { $0.split(separator: "\t", omittingEmptySubsequences: false).map(String.init) }
-    }
-
-    /// The rows of a kind that have this many fields. A field that the role may not see is empty.
-    func rows(_ kind: String, fields: Int) -> [[String]] {
-        rows.filter { $0.first == kind && $0.count == fields + 1 }.map { Array($0.dropFirst()) }
-    }
-
-    subscript(kind: String) -> String? { rows(kind, fields: 1).first?[0] }
-
-    /// The query for rows of a kind.
-    static func query(_ kind: String, _ fields: String..., rest: String = "") -> String {
-        "SELECT concat_ws(chr(9), '\(kind)', \(fields.map { "coalesce((\($0))::text, '')" }.joined(separator: ", "))) \(rest);"
-    }
-
-    var isStandby: Bool { self["standby"] == "true" }
-    /// The name, the state, the kind of replication and the replayed position of each standby that it feeds.
-    /// An archiver, such as pg_receivewal, replays nothing and is no standby.
-    var standbys: [[String]] { rows("feeds", fields: 4).filter { $0[1] != "streaming" || !$0[3].isEmpty } }
-
-    /// The number of standbys for which a commit waits.
-    var awaitedStandbys: Int {
-        guard let names = self["synchronous_standby_names"], !names.isEmpty,
-            !["off", "local"].contains(self["synchronous_commit"])
-        else { return 0 }
-        return names.contains("(") ? Int(names.prefix { $0 != "(" }.filter(\.isNumber).prefix(4)) ?? 1 : 1
-    }
-}
-
 /// Examines a primary and its standbys, with one session on each.
 final class PostgreSQLInspector: Inspector, @unchecked Sendable {  // one thread at a time uses it
     private typealias Facts = PostgreSQLFacts
@@ -53,37 +19,49 @@ final class PostgreSQLInspector: Inspector, @unchecked Sendable {  // one thread
     /// The servers that have answered the last look.
     private var known: [(server: Int, name: String, facts: Facts)] = []
 
+    /// The system identifier of each server that has been asked for it.
+    private var systems: [Int: Facts] = [:]
+
     private static let state =
-        Facts.query("standby", "pg_is_in_recovery()")
-        + Facts.query("start", "extract(epoch FROM pg_postmaster_start_time())")
-        + Facts.query(
-            "position",
-            "CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END - '0/0'")
-        + Facts.query("confirmers", "SELECT count(*) FROM pg_stat_replication WHERE sync_state <> 'async'")
-        + Facts.query(
-            "readonly", "source",
-            rest: "FROM pg_settings WHERE name = 'default_transaction_read_only' AND setting = 'on' "
-                + "AND source IN ('configuration file', 'command line', 'database')")
-        + Facts.query("receivers", "SELECT count(*) FROM pg_stat_wal_receiver")
-        + Facts.query(
-            "feeds", "concat(application_name, ' at ' || host(client_addr), ' (process ', pid, ')')", "state",
-            "sync_state", "replay_lsn - '0/0'",
-            rest: "FROM pg_stat_replication WHERE state IS DISTINCT FROM 'backup' AND pid NOT IN "
-                + "(SELECT active_pid FROM pg_replication_slots WHERE slot_type = 'logical' AND active) ORDER BY replay_lsn, pid LIMIT 64"
-        )
-        + ["server_version", "fsync", "full_page_writes", "synchronous_commit", "synchronous_standby_names"]
-        .map { Facts.query($0, "current_setting('\($0)')") }.joined()
+        ([
+            Facts.query("standby", "pg_is_in_recovery()"),
+            Facts.query("start", "extract(epoch FROM pg_postmaster_start_time())"),
+            Facts.query(
+                "position",
+                "CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END - '0/0'"
+            ),
+            Facts.query("confirmers", "SELECT count(*) FROM pg_stat_replication WHERE sync_state <> 'async'"),
+            Facts.query(
+                "readonly", "source",
+                rest: "FROM pg_settings WHERE name = 'default_transaction_read_only' AND setting = 'on' "
+                    + "AND source IN ('configuration file', 'command line', 'database')"),
+            Facts.query("sender", "application_name", rest: "FROM pg_stat_replication LIMIT 256"),
+            Facts.query("timeline", "received_tli", rest: "FROM pg_stat_wal_receiver WHERE status = 'streaming'"),
+            Facts.query(
+                "timeline", "('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int",
+                rest: "WHERE NOT pg_is_in_recovery()"),
+            Facts.right(to: "pg_control_system"),
+            Facts.right(to: PostgreSQLBacklog.archiveListing),
+            Facts.query(
+                "receivers",
+                "SELECT count(*) FROM pg_stat_wal_receiver WHERE coalesce(status, 'streaming') = 'streaming'"),
+            Facts.query(
+                "feeds", "concat(application_name, ' at ' || host(client_addr), ' (process ', pid, ')')", "state",
+                "sync_state", "replay_lsn - '0/0'",
+                rest: "FROM pg_stat_replication WHERE state IS DISTINCT FROM 'backup' AND pid NOT IN "
+                    + "(SELECT active_pid FROM pg_replication_slots WHERE slot_type = 'logical' AND active) ORDER BY replay_lsn, pid LIMIT 64"
+            ),
+        ] + settings.map { Facts.query($0, "current_setting('\($0)')") }).joined()
+
+    private static let settings = [
+        "server_version", "fsync", "full_page_writes", "synchronous_commit", "synchronous_standby_names",
+    ]
 
     private static let use =
         Facts.query(
             "sessions", "SELECT count(*) FROM pg_stat_activity WHERE datname IS NOT NULL AND usename IS NOT NULL")
         + Facts.query("most", PostgreSQLQuota.connections(isOwn: "false")[0].limit)
         + Facts.query("age", "SELECT max(age(datfrozenxid)) FROM pg_database")
-        + Facts.query(
-            "slot", "slot_name", "pg_current_wal_lsn() - restart_lsn",
-            rest:
-                "FROM pg_replication_slots WHERE NOT active AND restart_lsn IS NOT NULL AND NOT pg_is_in_recovery() ORDER BY restart_lsn LIMIT 1"
-        )
 
     init(_ servers: PostgreSQLServers, _ survey: Survey) { (self.servers, self.survey) = (servers, survey) }
 
@@ -129,45 +107,83 @@ final class PostgreSQLInspector: Inspector, @unchecked Sendable {  // one thread
         var group = MemberGroup(.primary, asked: members)
         group.hasHiddenLeader = primary == nil && streaming > 0 && !members.contains(where: \.isDown)
         let version = known.first?.facts["server_version"].map { "postgresql \($0.prefix { $0 != " " })" }
-        return ClusterLook(version: version, groups: [group])
+        return survey.look(version: version, groups: [group], views: views())
+    }
+
+    private func views() -> [MemberView] {
+        let new = known.filter { systems[$0.server] == nil && $0.facts["pg_control_system"] == "true" }.map(\.server)
+        for (server, outcome) in zip(new, ask(Facts.query("id", "(pg_control_system()).system_identifier"), of: new)) {
+            systems[server] = (try? outcome.get())?.facts ?? Facts([])
+        }
+        return known.map { server, name, facts in
+            var view = MemberView(of: name)
+            view.claims[.cluster] = systems[server]?["id"]
+            view.claims[.leader] = facts["timeline"].map { "timeline \($0)" }
+            if !facts.isStandby { view.claims[.leadership] = facts["start"] }
+            // A copy of a primary has the same identifier and timeline.
+            if facts["receivers"] == "1", primary?.facts.standbys.isEmpty == true {
+                view.claims[.leader] = "another primary"
+            }
+            return view
+        }
+    }
+
+    func unexamined(in look: ClusterLook) -> [String] {
+        look.holders > 1 ? ["any program that promotes a standby"] : []
     }
 
     private var primary: (server: Int, name: String, facts: Facts)? { known.first { !$0.facts.isStandby } }
 
     func findings(on look: ClusterLook) -> [HealthFinding] {
-        let uses = zip(known, ask(Self.use, of: known.map(\.server))).flatMap { member, outcome in
-            Self.limits(of: member.name, (try? outcome.get())?.facts ?? Facts([]))
+        let listsArchive = known.allSatisfy { $0.facts[PostgreSQLBacklog.archiveListing] == "true" }
+        let query = Self.use + PostgreSQLBacklog.query(listsArchive: listsArchive)
+        var all = [HealthFinding(.unknown, .space, "PostgreSQL doesn't show its free disk")]
+        for (member, outcome) in zip(known, ask(query, of: known.map(\.server))) {
+            let facts = (try? outcome.get())?.facts
+            all += Self.limits(of: member.name, facts ?? Facts([])) + Self.sync(of: member.name, member.facts)
+            all +=
+                facts.map {
+                    PostgreSQLBacklog(name: member.name, isStandby: member.facts.isStandby, facts: $0).findings
+                }
+                ?? [HealthFinding(.unknown, .members, "\(member.name) didn't show its slots and waiting sessions")]
         }
-        let disk = HealthFinding(.unknown, .space, "PostgreSQL doesn't show its free disk")
-        return uses + [disk] + known.map { Self.sync(of: $0.name, $0.facts) }
-            + (primary.map { Self.replication(of: $0.facts, among: look.members) } ?? [])
+        guard let primary else { return all }
+        let unfed = known.count { $0.facts["receivers"] == "1" } - known.flatMap(\.facts.standbys).count
+        if unfed > 0, !primary.facts.standbys.isEmpty {
+            let found = "a server that isn't under --connect feeds \(unfed) of the standbys"
+            all.append(
+                HealthFinding(.unknown, .members, found, advice: "Check their primary_conninfo.").ifLasting(found))
+            all.append(HealthFinding(.unknown, .failover, "a standby may be another primary's").ifLasting(found))
+        }
+        return all + Self.replication(of: primary.facts, among: look.members)
     }
 
-    private static func sync(of name: String, _ facts: Facts) -> HealthFinding {
+    private static func sync(of name: String, _ facts: Facts) -> [HealthFinding] {
         let risks = [
             ("fsync", "doesn't sync, so a power failure can corrupt its data"),
             ("synchronous_commit", "doesn't sync before it answers, so a crash loses the last commits"),
             ("full_page_writes", "can't repair a torn page, so a power failure can corrupt its data"),
         ]
-        guard
-            let (setting, risk) = risks.first(where: {
-                facts[$0.0] == "off" && ($0.0 != "synchronous_commit" || !facts.isStandby)
-            })
-        else { return HealthFinding(.ok, .sync, "commits are synced") }
-        return HealthFinding(
-            .warning, .sync, "\(name) \(risk)", advice: "Set \(setting) = on.",
-            source: "PostgreSQL's manual, non-durable settings")
+        let taken = risks.filter { facts[$0.0] == "off" && ($0.0 != "synchronous_commit" || !facts.isStandby) }
+        guard !taken.isEmpty else { return [HealthFinding(.ok, .sync, "commits are synced")] }
+        return taken.map { setting, risk in
+            HealthFinding(
+                .warning, .sync, "\(name) \(risk)", advice: "Set \(setting) = on.",
+                source: "PostgreSQL's manual, non-durable settings")
+        }
     }
 
-    private static func replication(of primary: Facts, among members: [MemberLook]) -> [HealthFinding] {
+    static func replication(of primary: PostgreSQLFacts, among members: [MemberLook]) -> [HealthFinding] {
         let (fed, awaited) = (primary.standbys, primary.awaitedStandbys)
-        guard !fed.contains(where: { $0[1].isEmpty }) else {
-            return [.failover, .replication].map {
+        let isHidden = fed.contains { $0[1].isEmpty }
+        let candidates = isHidden ? primary.namedSenders : primary["confirmers"].flatMap { Int($0) } ?? 0
+        if isHidden, candidates >= awaited {
+            let subjects: [HealthFinding.Subject] = [.failover, .replication] + (awaited > 0 ? [.writes] : [])
+            return subjects.map {
                 HealthFinding(
                     .unknown, $0, "this login doesn't see the standbys' state", advice: "Grant it pg_monitor.")
             }
         }
-        let candidates = primary["confirmers"].flatMap { Int($0) } ?? 0
         if candidates < awaited {
             return [
                 HealthFinding(
@@ -225,13 +241,7 @@ final class PostgreSQLInspector: Inspector, @unchecked Sendable {  // one thread
                 .warning, .wraparound, "\(ids), and writes stop at 100 %",
                 advice: "Run VACUUM, and end old transactions.",
                 source: "1.6 billion, PostgreSQL's vacuum_failsafe_age")
-        let slots = facts.rows("slot", fields: 2).map { row in
-            HealthFinding(
-                .warning, .space,
-                "nothing reads the slot \(row[0]), so its log fills the disk: \(Quantity.describe(bytes: Double(UInt64(row[1]) ?? 0))) so far",
-                advice: "Bring its standby back, or drop the slot.", source: "PostgreSQL's manual, replication slots")
-        }
-        return [connections, wraparound] + slots
+        return [connections, wraparound]
     }
 }
 

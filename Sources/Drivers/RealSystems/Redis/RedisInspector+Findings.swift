@@ -1,3 +1,5 @@
+import ByteCoding
+import RESP
 import Health
 import LoopbackRuntime
 import RESPServers
@@ -18,22 +20,25 @@ extension RedisInspector {
             return seen
         }
         let shards = look.groups.filter { $0.scheme == .primary }
-        let replicated = all.filter { seen in
-            seen.member.role == .leader
-                && shards.contains { $0.members.count > 1 && $0.leaders.first?.identity == seen.member.identity }
+        let primaries = all.filter { seen in shards.contains { $0.leaders.contains { $0.name == seen.member.name } } }
+        let replicated = primaries.filter { seen in
+            seen.facts["min_slaves_good_slaves"] != nil
+                || shards.contains { $0.members.count > 1 && $0.leaders.first?.identity == seen.member.identity }
         }
-        return all.sorted { $0.number("used_memory") ?? 0 > $1.number("used_memory") ?? 0 }
+        var findings: [HealthFinding] = all.sorted { $0.number("used_memory") ?? 0 > $1.number("used_memory") ?? 0 }
             .flatMap {
                 [
                     Self.sync(of: $0), Self.space(of: $0), Self.connections(of: $0), Self.eviction(of: $0),
                     Self.slots(of: $0),
                 ]
             }
-            .compactMap(\.self) + replicated.map(Self.replication) + [failover(among: shards)].compactMap(\.self)
-            + sentinelFindings
-            + look.members.filter(\.isPresumed).prefix(1).map {
-                HealthFinding(.unknown, .sync, "nothing wrong was seen, but \($0.name) wasn't asked")
-            }
+            .compactMap(\.self)
+        findings += replicated.map(Self.replication) + writes(on: primaries)
+        findings += [failover(among: shards)].compactMap(\.self) + sentinelFindings() + clusterFindings
+        if let presumed = look.members.first(where: \.isPresumed) {
+            findings.append(HealthFinding(.unknown, .sync, "nothing wrong was seen, but \(presumed.name) wasn't asked"))
+        }
+        return findings
     }
 
     private static func unknown(_ subject: HealthFinding.Subject, _ seen: Sighting, needs right: String)
@@ -47,6 +52,11 @@ extension RedisInspector {
             return HealthFinding(
                 .failure, .members, "\((16_384 - assigned).whole) slots have no primary, so their keys aren't served",
                 advice: "Run 'redis-cli --cluster fix'.")
+        }
+        if let failed = seen.number("cluster_slots_fail"), failed > 0 {
+            return HealthFinding(
+                .failure, .members, "the primary of \(failed.whole) slots has failed",
+                advice: "Bring it back, or let its replica take over.")
         }
         guard seen.facts["cluster_state"] == "fail" else { return nil }
         return HealthFinding(
@@ -182,23 +192,32 @@ extension RedisInspector {
                 : "\(replicas) can take over from \(mode == .cluster ? "each" : "the") primary")
     }
 
-    /// Whether the Sentinels can elect one of them to replace the primary.
-    private var sentinelFindings: [HealthFinding] {
-        guard let view = sentinels.max(by: { $0.reached < $1.reached }) else { return [] }
-        guard view.peers != nil, let total = view.sentinels, let quorum = view.facts["quorum"].flatMap({ UInt16($0) })
-        else {
-            return [HealthFinding(.unknown, .failover, "the Sentinels don't show each other to this login")]
+    /// Asks each primary whether it would take a write. `SETRANGE` without a text changes and creates nothing.
+    private func writes(on primaries: [Sighting]) -> [HealthFinding] {
+        zip(primaries, ask([["SETRANGE", survey.absentKey, "0", ""]], of: primaries.map(\.node))).compactMap {
+            seen, outcome in
+            let name = seen.member.name
+            guard let answer = (try? outcome.get())?.answers[0] else {
+                return HealthFinding(
+                    .failure, .writes, "\(name) gives a write no answer",
+                    advice: "Look for a CLIENT PAUSE or a FAILOVER that hasn't ended.")
+            }
+            guard case .error(let line) = answer else { return nil }
+            let code = line.text.prefix { $0 != " " }
+            if ["MISCONF", "OOM", "NOREPLICAS"].contains(code) {
+                return HealthFinding(
+                    .failure, .writes, "\(name) refuses writes with \(code)",
+                    advice: "Check its disk, its memory and its replicas.")
+            }
+            // The key is another shard's, or the login may not write. The other findings then cover the usual causes.
+            let showsCauses =
+                seen.facts["role"] != nil
+                && (seen.facts["min_slaves_good_slaves"] == nil || seen.facts["min-slaves-to-write"] != nil)
+            return showsCauses
+                ? nil
+                : HealthFinding(
+                    .unknown, .writes, "this login can't tell whether \(name) takes writes",
+                    advice: "Allow it INFO and CONFIG GET.")
         }
-        let needed = max(Int(quorum), total / 2 + 1)
-        let count = "\(view.reached) of \(total) Sentinels are in reach, and a failover needs \(needed)"
-        guard view.reached <= needed else { return [] }
-        return [
-            HealthFinding(
-                view.reached < needed ? .failure : .warning, .failover,
-                (view.reached < needed ? "there is no quorum: " : "") + count,
-                advice: view.reached < total
-                    ? "Bring the other Sentinels back." : "Run at least 3 Sentinels, with a quorum of most.",
-                source: "Redis's documentation of Sentinel")
-        ]
     }
 }

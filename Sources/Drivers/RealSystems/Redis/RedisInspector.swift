@@ -23,19 +23,20 @@ final class RedisInspector: Inspector, @unchecked Sendable {  // one thread at a
         func number(_ name: String) -> Double? { facts[name].flatMap { Double($0) }.flatMap { $0.isFinite ? $0 : nil } }
     }
 
-    private static let mostNodes = 128
+    static let mostNodes = 128
 
     let rules = HealthRules(
         product: "redis", slowMilliseconds: 100, source: "the example of Redis's latency monitoring")
-    private let servers: RedisNodes
-    private let survey: Survey
+    let servers: RedisNodes
+    let survey: Survey
     /// Whether the servers are known to be no Sentinels.
     private var wantsLogin = false
     private(set) var mode = Redis.Mode.single
     /// The servers with data that have answered the last look.
-    private(set) var holders: [Sighting] = []
-    /// The answer of each Sentinel to `SENTINEL MASTER` and `SENTINEL SENTINELS`.
-    private(set) var sentinels: [SentinelView] = []
+    var holders: [Sighting] = []
+    /// The answers of the last look: each Sentinel's, and each cluster node's to `CLUSTER NODES`.
+    var sentinels: [SentinelReport] = []
+    var listings: [(name: String, entries: [RedisClusterEntry])] = []
 
     init(_ servers: RedisNodes, _ survey: Survey) { (self.servers, self.survey) = (servers, survey) }
 
@@ -68,7 +69,7 @@ final class RedisInspector: Inspector, @unchecked Sendable {  // one thread at a
         }
     }
 
-    private func sight(_ nodes: [RedisNode]) -> [Sighting] {
+    func sight(_ nodes: [RedisNode]) -> [Sighting] {
         zip(nodes, ask([["INFO"], ["HELLO", "2"]], of: nodes)).map { node, outcome in
             let isGiven = servers.endpoints[node.server].address == node.endpoint.address
             var seen = Sighting(
@@ -94,11 +95,39 @@ final class RedisInspector: Inspector, @unchecked Sendable {  // one thread at a
         let up = given.filter { $0.member.state == .up }
         mode = up.lazy.compactMap { Redis.Mode(rawValue: $0.facts["mode"] ?? "") }.first ?? .single
         if !up.isEmpty { wantsLogin = mode != .sentinel }
+        sentinels = []
+        listings = []
         let groups = mode == .sentinel ? watched(by: given) : mode == .cluster ? shards(of: given) : [replicaSet(given)]
         let version = (holders + up).lazy.compactMap { seen in
             ["valkey", "redis"].lazy.compactMap { name in seen.facts["\(name)_version"].map { "\(name) \($0)" } }.first
         }.first
-        return ClusterLook(version: version, groups: groups)
+        let views = groups.filter { $0.scheme == .primary }.enumerated().flatMap { shard, group in
+            holders.filter { seen in group.members.contains { $0.name == seen.member.name } }.map {
+                Self.view(of: $0, shard: shard)
+            }
+        }
+        return survey.look(version: version, groups: groups, views: views + sentinels.map(\.memberView) + clusterViews)
+    }
+
+    /// A replica has its primary's replication ID. It deletes even expired keys only on the primary's order.
+    private static func view(of seen: Sighting, shard: Int) -> MemberView {
+        var view = MemberView(of: seen.member.name, scope: "shard \(shard)")
+        let isPrimary = seen.facts["role"].map { $0 == "master" } ?? (seen.member.role == .leader)
+        if isPrimary { view.claims[.leadership] = seen.facts["run_id"] ?? seen.member.identity }
+        guard let history = seen.facts["master_replid"], let position = seen.member.position,
+            isPrimary || seen.facts["master_link_status"] == "up"
+        else { return view }
+        view.claims[.leader] = "replication ID \(history.prefix(8))"
+        let counts = seen.facts.filter { $0.key.hasPrefix("db") && $0.value.hasPrefix("keys=") }
+            .compactMap { UInt64($0.value.dropFirst(5).prefix(while: \.isNumber)) }
+        view.digests = [
+            MemberView.Digest("number of keys", "\(counts.reduce(0, &+))", at: "\(history) \(position)", isExact: true)
+        ]
+        return view
+    }
+
+    func unexamined(in look: ClusterLook) -> [String] {
+        (look.holders > 1 ? ["the values"] : []) + (mode == .sentinel ? ["the rights of the Sentinels' login"] : [])
     }
 
     /// Servers without Sentinel. A replica that isn't among them is known only from its primary.
@@ -114,7 +143,7 @@ final class RedisInspector: Inspector, @unchecked Sendable {  // one thread at a
     }
 
     /// The members, of which a replica has trouble if it has none of the primaries' data.
-    private static func members(_ all: [Sighting]) -> [MemberLook] {
+    static func members(_ all: [Sighting]) -> [MemberLook] {
         let own = all.filter { $0.member.role == .leader }.flatMap {
             [$0.facts["master_replid"], $0.facts["master_replid2"]]
         }.compactMap(\.self)
@@ -140,107 +169,6 @@ final class RedisInspector: Inspector, @unchecked Sendable {  // one thread at a
         return member
     }
 
-    private func watched(by given: [Sighting]) -> [MemberGroup] {
-        var guides = given.map(\.member)
-        for place in guides.indices { guides[place].role = .gateway }
-        let up = given.filter { $0.member.state == .up }.map(\.node)
-        (holders, sentinels) = ([], [])
-        func lacking(_ reason: String) -> [MemberGroup] {
-            var primary = MemberLook(identity: "the primary")
-            (primary.role, primary.state) = (.leader, .hidden(reason: reason))
-            return [MemberGroup(.idle, asked: guides + [primary])]
-        }
-        let listed = (try? ask([["SENTINEL", "MASTERS"]], of: [up[0]])[0].get())?.answers[0].elements ?? []
-        let names = servers.topology.value.name.map { [$0] } ?? listed.compactMap { ServerState.pairs($0)["name"] }
-        guard names.count == 1 else {
-            return lacking("the Sentinel lists \(names.count) primaries; name one, as in 'redis[primary=mymaster]'")
-        }
-        let questions = ["get-master-addr-by-name", "MASTER", "SENTINELS", "SLAVES"].map { ["SENTINEL", $0, names[0]] }
-        var replicas: [RedisNode] = []
-        for case (let guide, .success((_, let answers))) in zip(up, ask(questions, of: up)) {
-            let find = { (host: String?, port: String?) in
-                self.servers.node(host: host ?? "", port: port.flatMap { Int64($0) } ?? -1, namedBy: guide.endpoint)
-            }
-            guard let primary = find(answers[0].elements.first?.text, answers[0].elements.last?.text) else { continue }
-            let peers: [[String: String]]? =
-                if case .array(let list) = answers[2] { list.map(ServerState.pairs) } else { nil }
-            sentinels.append(
-                SentinelView(map: RedisMap(primary: primary), facts: ServerState.pairs(answers[1]), peers: peers))
-            replicas += answers[3].elements.prefix(Self.mostNodes).map(ServerState.pairs).compactMap {
-                find($0["ip"], $0["port"])
-            }
-        }
-        guard !sentinels.isEmpty else { return lacking("no Sentinel names a primary '\(names[0])'") }
-        let nodes = (sentinels.map { $0.map.primaries[0] } + replicas).orderedGroups(by: \.endpoint.address).map(
-            \.members[0])
-        var seen = sight(Array(nodes.prefix(Self.mostNodes)))
-        if seen[0].member.isHidden { seen[0].member.role = .leader }
-        holders = seen.filter { $0.member.state == .up }
-        return [MemberGroup(.primary, asked: Self.members(seen)), MemberGroup(.idle, asked: guides)]
-    }
-
-    private func shards(of given: [Sighting]) -> [MemberGroup] {
-        let guide = given.filter { $0.member.state == .up }[0].node
-        let text = (try? ask([["CLUSTER", "NODES"]], of: [guide])[0].get())?.answers[0].text ?? ""
-        let entries = RedisClusterEntry.all(in: text).prefix(Self.mostNodes).compactMap { entry in
-            servers.node(host: entry.host, port: Int64(entry.port), namedBy: guide.endpoint).map {
-                (entry: entry, node: $0)
-            }
-        }
-        guard !entries.isEmpty else {
-            holders = given.filter { $0.member.state == .up }
-            return [MemberGroup(.idle, asked: given.map(\.member) + [MemberLook(listedAs: "the rest of the cluster")])]
-        }
-        // The given servers have just been asked.
-        let others = sight(
-            entries.map(\.node).filter { node in !given.contains { $0.node.endpoint.address == node.endpoint.address } }
-        )
-        let seen = entries.compactMap { entry, node in
-            (given + others).first { $0.node.endpoint.address == node.endpoint.address }.map { own in
-                var own = own
-                own.member.role = entry.primary == nil ? .leader : entry.mayTakeOver ? .follower : .learner
-                if entry.hasFailed { own.member.trouble = own.member.trouble ?? "counts as failed in the cluster" }
-                return (entry: entry, own: own)
-            }
-        }
-        holders = seen.map(\.own).filter { $0.member.state == .up }
-        let outside = given.filter { own in
-            own.member.state != .up && !seen.contains { $0.own.member.identity == own.member.identity }
-        }
-        return seen.orderedGroups { $0.entry.primary ?? $0.entry.id }.map { _, shard in
-            let hasSlots = shard.contains(where: \.entry.hasSlots)
-            let members = shard.map { _, own in
-                var member = own.member
-                if !hasSlots { member.role = .learner }
-                return member
-            }
-            return MemberGroup(hasSlots ? .primary : .idle, asked: members)
-        } + [MemberGroup(.idle, asked: outside.map(\.member))]
-    }
-}
-
-/// A line of `CLUSTER NODES`.
-struct RedisClusterEntry {
-    let id: String
-    let host: String
-    let port: UInt16
-    /// The ID of a replica's primary.
-    let primary: String?
-    let hasFailed: Bool
-    let hasSlots: Bool
-    let mayTakeOver: Bool
-
-    static func all(in text: String) -> [RedisClusterEntry] {
-        text.split(whereSeparator: \.isNewline).map { $0.split(separator: " ") }.compactMap { words in
-            guard words.count >= 8, let (host, port) = hostAndPort(in: words[1].prefix { $0 != "@" }), port != 0,
-                case let flags = words[2].split(separator: ","), !flags.contains("handshake")
-            else { return nil }
-            return RedisClusterEntry(
-                id: String(words[0]), host: host, port: port, primary: words[3] == "-" ? nil : String(words[3]),
-                hasFailed: flags.contains("fail") || flags.contains("fail?"), hasSlots: words.count > 8,
-                mayTakeOver: !flags.contains("nofailover"))
-        }
-    }
 }
 
 extension RedisNodes {

@@ -20,7 +20,7 @@ struct SentinelView {
     var reached: Int { 1 + (peers ?? []).count(where: Self.isReached) }
 
     /// Sentinels ping each other every second. The flag `s_down` comes too late: by default after 30 s.
-    private static func isReached(_ peer: [String: String]) -> Bool {
+    static func isReached(_ peer: [String: String]) -> Bool {
         peer["flags"]?.contains("disconnected") == false
             && peer["last-ok-ping-reply"].flatMap { Int($0) } ?? .max < 2_000
     }

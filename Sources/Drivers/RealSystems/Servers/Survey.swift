@@ -13,11 +13,24 @@ final class Survey: Sendable {
     let absentKey: String
     /// The first questions include the handshakes and the logins.
     private let limit = Guarded(UInt64.seconds(4))
+    private let certificateEnds = Guarded<[String: WallTime]>([:])
 
     init(of endpoints: [Endpoint], _ request: DeploymentRequest) throws {
         (self.endpoints, addresses) = (endpoints, request.plan.connect)
         absentKey = (request.plan.workload.keyPrefix ?? NamePrefix.usual) + "absent"
         control = try Control(names: addresses) { request.isCancelled }
+        control.onHandshake { [certificateEnds] connection, session in
+            guard let end = certificateEnd(of: session) else { return }
+            let endpoint = (connection as? StreamConnection)?.endpoint ?? endpoints[connection.server]
+            certificateEnds.update { $0[endpoint.text] = end }
+        }
+    }
+
+    /// A look, with the certificates that the questions have met.
+    func look(version: String?, groups: [MemberGroup], views: [MemberView]) -> ClusterLook {
+        var look = ClusterLook(version: version, groups: groups, views: views)
+        look.certificateEnds = certificateEnds.value
+        return look
     }
 
     var all: [Int] { Array(endpoints.indices) }
@@ -56,11 +69,17 @@ extension MemberLook {
         state = .hidden(reason: "not under --connect")
     }
 
+    /// Only a server that runs sends these.
+    private static let serversWords = [
+        "etcdserver: ", "FATAL: ", "HTTP 429", "LOADING ", "BUSY ", "MASTERDOWN ", "ERR ",
+    ]
+
     /// Takes a member's answer, or notes why there is none.
     mutating func take<Value>(_ outcome: Result<Value, Failure>) -> Value? {
         guard case .failure(let failure) = outcome else { return try? outcome.get() }
         let reason = String(failure.text.prefix(200))
         state = failure.isRefusal ? .hidden(reason: reason) : .down(reason: reason)
+        isRefusing = !failure.isRefusal && Self.serversWords.contains(where: reason.contains)
         return nil
     }
 }

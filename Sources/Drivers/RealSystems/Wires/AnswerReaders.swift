@@ -67,7 +67,9 @@ package enum AnswerReaders {
         let (text, bytes) = (String(decoding: input, as: UTF8.self), Bytes(copying: input))
         let metrics = EtcdMetrics(page: text)
         _ = (metrics.syncSeconds(at: 0.99, since: metrics), metrics.meanSyncSeconds?.whole)
-        _ = PostgreSQLFacts(text.split(separator: "\n").map(String.init)).awaitedStandbys
+        let facts = PostgreSQLFacts(text.split(separator: "\n").map(String.init))
+        _ = PostgreSQLInspector.replication(of: facts, among: [])
+        _ = PostgreSQLBacklog(name: "", isStandby: false, facts: facts).findings
         let members = ZooKeeperInspector.members(in: text) + [RedisInspector.replica(in: text)].compactMap(\.self)
         let group = MemberGroup(.quorum, asked: Array(members.prefix(1)), listed: members)
         precondition(group.members.count == members.count, "a member counts once")

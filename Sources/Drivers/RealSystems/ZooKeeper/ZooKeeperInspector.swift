@@ -15,8 +15,8 @@ final class ZooKeeperInspector: Inspector, @unchecked Sendable {  // one thread 
     /// The answer to one of the two questions of a look.
     private enum Answer {
         case report(String)
-        /// The session's server, the time of a read, and the ensemble's configuration unless it is hidden.
-        case read(server: UInt64, nanoseconds: UInt64, configuration: String?)
+        /// The session's ID, the time of a read, and the ensemble's configuration unless it is hidden.
+        case read(session: UInt64, nanoseconds: UInt64, configuration: String?)
     }
 
     let rules = HealthRules(product: "zookeeper", slowMilliseconds: 100, source: "ZooKeeper's Monitor Guide")
@@ -24,6 +24,8 @@ final class ZooKeeperInspector: Inspector, @unchecked Sendable {  // one thread 
     private let survey: Survey
     /// The servers that have served the last look's read, with their names.
     private var serving: [(server: Int, name: String)] = []
+
+    private var showsDigests = false
 
     init(_ servers: ZooKeeperServers, _ survey: Survey) { (self.servers, self.survey) = (servers, survey) }
 
@@ -42,10 +44,10 @@ final class ZooKeeperInspector: Inspector, @unchecked Sendable {  // one thread 
         session(server, call) { connection in
             let start = MonotonicClock.now()
             connection.request(.exists, { ($0.write(Bytes("/")), $0.write(false)).1 }, call, read: { _ in }) { _ in
-                // A session's ID begins with the number of the server that has opened it.
-                let (number, time) = (connection.session.id >> 56, MonotonicClock.now() - start)
+                let session = connection.session.id
+                let time = MonotonicClock.now() - start
                 let inner = Call<String?>(call.hub, started: start) {
-                    call.answer(.read(server: number, nanoseconds: time, configuration: (try? $0.get()) ?? nil))
+                    call.answer(.read(session: session, nanoseconds: time, configuration: (try? $0.get()) ?? nil))
                 }
                 connection.get(Bytes("/zookeeper/config"), inner) { inner.answer((try? $0.get())?.value.text) }
             }
@@ -60,6 +62,7 @@ final class ZooKeeperInspector: Inspector, @unchecked Sendable {  // one thread 
         }
         var (asked, modes, epochs) = (survey.all.map(survey.member), [String?](), [UInt64]())
         var (version, configuration): (String?, String?)
+        var views: [MemberView] = []
         serving = []
         for server in survey.all {
             let text = if case .success(.report(let text)) = outcomes[server] { text } else { "" }
@@ -74,16 +77,47 @@ final class ZooKeeperInspector: Inspector, @unchecked Sendable {  // one thread 
             asked[server].role =
                 ["leader": .leader, "standalone": .leader, "observer": .learner][facts["Mode"]] ?? .follower
             if asked[server].role == .leader, let position = asked[server].position { epochs.append(position >> 32) }
-            if case .read(let number, let time, let listing)? = asked[server].take(outcomes[count + server]) {
+            if case .read(let session, let time, let listing)? = asked[server].take(outcomes[count + server]) {
                 (asked[server].readNanoseconds, configuration) = (time, configuration ?? listing)
-                if listing?.isEmpty == false { asked[server].identity = "server.\(number)" }
+                // A session's ID begins with the number of the server that has opened it.
+                if listing?.isEmpty == false { asked[server].identity = "server.\(session >> 56)" }
+                views.append(Self.view(of: asked[server], facts, session: session, configuration: listing))
                 serving.append((server, asked[server].name))
             } else if facts["Mode"] != nil, case .down(let reason) = asked[server].state {
                 (asked[server].state, asked[server].trouble) = (.up, "serves no session (\(reason))")
             }
+            if serving.last?.server != server {
+                views.append(Self.view(of: asked[server], facts, session: nil, configuration: nil))
+            }
             if asked[server].state == .up { modes.append(facts["Mode"]) }
         }
-        return ClusterLook(version: version, groups: [group(asked, modes: modes, configuration, epoch: epochs.max())])
+        let group = group(asked, modes: modes, configuration, epoch: epochs.max())
+        return survey.look(version: version, groups: [group], views: views)
+    }
+
+    /// - Parameter facts: the answer to `srvr`.
+    static func view(of member: MemberLook, _ facts: [String: String], session: UInt64?, configuration: String?)
+        -> MemberView
+    {
+        var view = MemberView(of: member.name)
+        // The upper bits of a session's ID are its server's number and start. A server without an ensemble lists none.
+        if member.role == .leader || configuration == "" {
+            view.claims[.leadership] = session.map { "\($0 >> 20)" } ?? member.name
+        }
+        // Each server may know the others under addresses of its own, and needn't know all observers.
+        view.claims[.members] = configuration.map { text in
+            let voters = members(in: text).filter { $0.role != .learner }.map(\.identity)
+            return voters.isEmpty ? "no ensemble" : voters.joined(separator: ", ")
+        }
+        if let count = facts["Node count"], let position = facts["Zxid"] {
+            view.digests = [MemberView.Digest("number of nodes", count, at: position)]
+        }
+        return view
+    }
+
+    func unexamined(in look: ClusterLook) -> [String] {
+        guard look.holders > 1 else { return [] }
+        return (showsDigests ? [] : ["the values (mntr shows their digests)"]) + ["the ports for elections"]
     }
 
     private func group(_ asked: [MemberLook], modes: [String?], _ configuration: String?, epoch: UInt64?) -> MemberGroup
@@ -133,9 +167,13 @@ final class ZooKeeperInspector: Inspector, @unchecked Sendable {  // one thread 
             )
         }
         guard !figures.isEmpty else { return [] }
+        showsDigests = figures.allSatisfy { $0.values[Self.mismatches] != nil }
         let unasked = look.members.filter(\.isHidden).map { HealthFinding(.unknown, .sync, "\($0.name) wasn't asked") }
         return figures.flatMap {
-            [Self.sync(of: $0.name, $0.values), Self.files(of: $0.name, $0.values)].compactMap(\.self)
+            [
+                Self.sync(of: $0.name, $0.values), Self.files(of: $0.name, $0.values),
+                Self.digest(of: $0.name, $0.values),
+            ].compactMap(\.self)
         }
             + unasked + fullQuotas()
             + [HealthFinding(.unknown, .space, "ZooKeeper shows neither its free disk nor its free heap")]
@@ -155,6 +193,16 @@ final class ZooKeeperInspector: Inspector, @unchecked Sendable {  // one thread 
                 advice: "Remove forceSync=no.", source: "ZooKeeper Administrator's Guide, unsafe options")
         }
         return HealthFinding(.ok, .sync, "the log is synced")
+    }
+
+    private static let mismatches = "zk_digest_mismatches_count"
+
+    /// From version 3.6, a server compares its data with the leader's digest after each write.
+    private static func digest(of name: String, _ figures: [String: Double]) -> HealthFinding? {
+        guard let count = figures[mismatches], count > 0 else { return nil }
+        return HealthFinding(
+            .failure, .data, "\(name) has found other data than its leader's (digest mismatches: \(count.whole))",
+            advice: "Save the data of both. Then start the wrong server without its data, so that it copies the rest.")
     }
 
     private static func files(of name: String, _ figures: [String: Double]) -> HealthFinding? {

@@ -14,7 +14,7 @@ struct DoctorCommand: ParsableCommand {
         abstract: "Checks the health of a running cluster, or of this machine.",
         discussion: """
             With --connect it examines etcd, ZooKeeper, Consul, PostgreSQL or Redis in at most 30 s: members and \
-            leader, latency and lag, space, risky settings, and the answers to up to 500 small reads and writes.
+            their agreement, latency and lag, space, risky settings, and the answers to up to 500 small reads and writes.
               coordbench doctor --connect etcd://a:2379,b:2379,c:2379
               coordbench doctor --connect db:6379 --read-only --format nagios
             Exit codes then: 0 ok; 1 warning; 2 failure; 3 unknown.
@@ -34,6 +34,9 @@ struct DoctorCommand: ParsableCommand {
     @Flag(help: "Write nothing to the cluster. Its writes and its answers aren't checked then.")
     var readOnly = false
 
+    @Flag(help: "Compare hashes of etcd's data even beyond 32 MiB. Writes may wait while a member reads it all.")
+    var hash = false
+
     @Option(
         help: ArgumentHelp(
             "Let the warnings on a subject pass, such as sync or failover. Repeatable.", valueName: "subject"))
@@ -49,7 +52,7 @@ struct DoctorCommand: ParsableCommand {
     var format = HealthFormat.text
 
     func validate() throws {
-        let isForCluster = system != nil || readOnly || !accept.isEmpty || keyPrefix != nil
+        let isForCluster = system != nil || readOnly || hash || !accept.isEmpty || keyPrefix != nil
         guard connect.isEmpty, isForCluster || ![.text, .json].contains(format) else { return }
         throw ValidationError("Name the cluster, as in 'coordbench doctor --connect etcd://127.0.0.1:2379'.")
     }
@@ -73,7 +76,7 @@ struct DoctorCommand: ParsableCommand {
             interruption, says: "\nstopping; the check's data is removed (Ctrl-C again to quit now)")
         var report = try HealthCheck(
             servers.trial, catalogue: .offered, passwords: servers.passwords, interruption: interruption
-        ).run(writes: !readOnly)
+        ).run(writes: !readOnly, hashes: hash)
         withExtendedLifetime(watch) {}
         guard !interruption.isRequested else {
             Terminal.warn(report.findings.filter { $0.subject == .cleanup }.map(\.found))

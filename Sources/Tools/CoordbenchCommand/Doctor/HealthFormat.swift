@@ -19,7 +19,7 @@ enum HealthFormat: String, ExpressibleByArgument, CaseIterable {
 
     func text(of report: HealthReport, in style: TextStyle) throws -> String {
         switch self {
-        case .text: report.lines(in: style).joined(separator: "\n")
+        case .text: report.page(in: style).joined(separator: "\n")
         case .json: try JSONText.of(report)
         case .nagios: report.pluginLine
         case .prometheus: report.samples.joined(separator: "\n")
@@ -46,7 +46,7 @@ extension HealthReport {
     /// The numbers of findings that aren't ok.
     private var tally: String {
         let counts = [HealthFinding.Level.failure, .warning, .unknown, .accepted].compactMap { level -> String? in
-            let count = findings.count { $0.level == level }
+            let count = lines.count { $0.level == level }
             return count == 0 ? nil : "\(count) \(level.rawValue)\(count > 1 && level > .unknown ? "s" : "")"
         }
         let opening: [HealthFinding.Level: String] = [
@@ -55,14 +55,16 @@ extension HealthReport {
         return ([opening[level]].compactMap(\.self) + counts).joined(separator: ", ")
     }
 
-    fileprivate func lines(in style: TextStyle) -> [String] {
+    fileprivate func page(in style: TextStyle) -> [String] {
         let place = addresses.count > 1 ? "\(addresses[0]) and \(addresses.count - 1) more" : addresses[0]
-        let widths = (findings.map(\.level.mark.count).max() ?? 0, findings.map(\.subject.rawValue.count).max() ?? 0)
+        let widths = (lines.map(\.level.mark.count).max() ?? 0, lines.map(\.subject.rawValue.count).max() ?? 0)
         func padded(_ text: String, to width: Int) -> String {
             text + String(repeating: " ", count: width + 2 - text.count)
         }
+        let closing =
+            notExamined.isEmpty ? [] : style.paragraph("Not examined: \(notExamined.joined(separator: "; ")).")
         return style.paragraph("\(product) at \(place): \(tally)")
-            + findings.flatMap { finding in
+            + lines.flatMap { finding in
                 let label =
                     "  " + padded(finding.level.mark, to: widths.0) + padded(finding.subject.rawValue, to: widths.1)
                 let below = finding.level == .accepted ? [] : [finding.advice, finding.source.map { "Rule: \($0)." }]
@@ -70,13 +72,13 @@ extension HealthReport {
                     + below.compactMap(\.self).flatMap {
                         style.paragraph($0, after: String(repeating: " ", count: label.count))
                     }
-            }
+            } + closing
     }
 
     /// The line of a plug-in of Nagios: the state, the reasons, and figures behind a bar.
     fileprivate var pluginLine: String {
         let state = [.warning: "WARNING", .failure: "CRITICAL", .unknown: "UNKNOWN"][level] ?? "OK"
-        let reasons = findings.filter { $0.level >= max(.unknown, min(level, .warning)) && level != .ok }
+        let reasons = lines.filter { $0.level >= max(.unknown, min(level, .warning)) && level != .ok }
             .sorted { $0.level > $1.level }.map { "\($0.subject.rawValue): \($0.found)" }
         let words = "\(product): \(reasons.isEmpty ? tally : reasons.joined(separator: " / "))"
         let times = [

@@ -13,7 +13,7 @@ struct Health: Decodable {
     }
 
     let level: String
-    let findings: [Finding]
+    let findings, furtherFindings: [Finding]
     let members: [Member]
 
     static func of(_ flags: String) async throws -> Health {
@@ -31,7 +31,7 @@ struct Health: Decodable {
     func expect(_ subject: String, _ level: String, _ words: String, sourceLocation: SourceLocation = #_sourceLocation)
         -> Health
     {
-        let isFound = findings.contains {
+        let isFound = (findings + furtherFindings).contains {
             $0.subject == subject && $0.level == level && (words.isEmpty || $0.found.contains(words))
         }
         #expect(isFound, "no \(level) on \(subject) with '\(words)': \(findings)", sourceLocation: sourceLocation)

@@ -88,6 +88,9 @@ struct PostgreSQLServerTests {
                     #expect(record.allOperations.errorCount == 0, "\(system): \(record.serverErrors ?? [])")
                 }
             }
+            for place in Tier.isAll ? all : [server] {
+                try await Health.of(place.address()).expect("answers", "ok", "linearizable")
+            }
             for pooler in [transactions, statements] {
                 try await expectRefusal(lock, at: pooler.address(), "postgresql-lock needs a session")
             }

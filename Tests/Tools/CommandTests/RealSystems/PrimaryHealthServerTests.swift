@@ -40,7 +40,7 @@ struct PrimaryHealthServerTests {
             let replica = try await own.redis("--replicaof 127.0.0.1 \(other)")
             try await own.shell("until redis-cli -p \(replica) info | grep -q link_status:up; do sleep 0.05; done")
             try await Health.of("redis://127.0.0.1:\(lone),127.0.0.1:\(replica) --read-only")
-                .expect("members", "warning", "another primary").expect("failover", "warning", "no replica")
+                .expect("members", "failure", "different leaders").expect("failover", "warning", "no replica")
             try await own.shell("redis-cli -p \(other) config set maxmemory-policy volatile-lru maxmemory 100kb")
             try await Health.of("127.0.0.1:\(other) --read-only").expect("space", "failure", "is full")
                 .expect("failover", "unknown", "weren't asked")
