@@ -51,6 +51,13 @@ extension SortedCell {
     var samples: Int { min(a.first?.count ?? 0, b.first?.count ?? 0) }
 }
 
+extension [SortedCell] {
+    /// Names B's new errors, unless they have decided their cell.
+    var notesOnErrors: [String] {
+        filter { $0.errors == nil }.compactMap(\.newError).uniqued().map { "only B had this error: \($0)" }
+    }
+}
+
 /// Judges the metrics of all cells as one family.
 struct FamilyJudgement {
     let options: ComparisonOptions

@@ -30,12 +30,8 @@ struct PairedAnalysis {
         return ComparisonOutcome(
             a: labels[.a] ?? "A", b: labels[.b] ?? "B", isPaired: true, options: options, cells: family.judged(),
             notes: Self.notes(records, cells.reduce(0) { $0 + $1.soundness.sharedDisturbances }, options)
-                + Self.versions(records) + newErrors,
+                + Self.versions(records) + cells.notesOnErrors,
             isViolated: records.contains { $0.verdict.isViolated })
-    }
-
-    private var newErrors: [String] {
-        family.cells.filter { $0.errors == nil }.compactMap(\.newError).uniqued().map { "only B had this error: \($0)" }
     }
 
     /// Names the version of each side that is a real system.

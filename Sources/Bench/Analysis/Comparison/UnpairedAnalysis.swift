@@ -17,7 +17,7 @@ struct UnpairedAnalysis {
                 a.path, b.path,
                 difference: difference == .threads ? "threads, or the ranks that made the load" : difference?.flag)
         }
-        let cells = pairs.map { first, second in
+        var cells = pairs.map { first, second in
             var soundness = TrialSoundness()
             soundness.examine(first, of: "A", options)
             soundness.examine(second, of: "B", options)
@@ -25,8 +25,17 @@ struct UnpairedAnalysis {
             var cell = SortedCell(
                 title: CellTitle.text(a: first.first?.plan, b: second.first?.plan), a: first, b: second,
                 soundness: soundness, options)
+            if first.first?.plan.variant == second.first?.plan.variant,
+                second.contains(where: { $0.allOperations.errorCount > 0 })
+            {
+                cell.newError = ErrorAccount(second).newError(beside: [ErrorAccount(first)])
+            }
             if first.count == 1, second.count == 1 { cell.describe(singleTrials: first[0], second[0]) }
             return cell
+        }
+        let titles = cells.map(\.title)
+        for (place, title) in titles.enumerated() where titles.count(where: { $0 == title }) > 1 {
+            cells[place].title += ", \(pairs[place].0[0].plan.group)"
         }
         let audits = ChangedAudits(a.run.audits, b.run.audits)
         let costs =
@@ -35,7 +44,7 @@ struct UnpairedAnalysis {
         result = ComparisonOutcome(
             a: a.path, b: b.path, isPaired: false, options: options,
             cells: FamilyJudgement(options: options, isPaired: false, cells: cells).judged() + costs,
-            notes: hosts.notes + audits.notes + [
+            notes: hosts.notes + audits.notes + cells.notesOnErrors + [
                 "times of two runs prove little, since a machine changes from hour to hour; compare in turns to be sure"
             ],
             isViolated: pairs.contains { ($0 + $1).contains { $0.verdict.isViolated } })
