@@ -5,12 +5,21 @@ extension MemberHistory {
     /// The time for which sound servers may differ, in nanoseconds. A former primary can lead for another 12 s.
     private static let grace: UInt64 = 15_000_000_000
 
-    /// The disagreements of the last look, and whether each has outlasted its grace.
+    /// The present disagreements, and whether each has outlasted its grace. One that keeps returning is present.
     var disagreements: [(disagreement: Disagreement, isLasting: Bool)] {
-        let (now, look) = looks[looks.count - 1]
-        return Disagreement.all(among: look.views).map { current in
-            let since = looks.reversed().prefix { Disagreement.all(among: $0.look.views).contains(current) }.last?.time
-            return (current, current.topic == .cluster || now - (since ?? now) >= Self.grace)
+        let now = looks[looks.count - 1].time
+        var recent: [Disagreement] = []
+        for place in looks.indices.reversed() where now - looks[place].time <= Self.longestLag {
+            recent += disputes[place].filter { !recent.contains($0) }
+        }
+        return recent.compactMap { dispute in
+            let seen = disputes.map { $0.contains(dispute) }
+            let starts = seen.indices.filter { seen[$0] && ($0 == 0 || !seen[$0 - 1]) }
+            let keepsReturning = starts.count >= 3
+            guard keepsReturning || seen.last == true, let start = keepsReturning ? starts.first : starts.last else {
+                return nil
+            }
+            return (dispute, dispute.topic == .cluster || now - looks[start].time >= Self.grace)
         }
     }
 

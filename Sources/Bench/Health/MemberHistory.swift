@@ -6,6 +6,8 @@ struct MemberHistory {
     /// Each with the time of its start, and never empty.
     private(set) var looks: [(time: UInt64, look: ClusterLook)]
 
+    /// The disagreements in each look.
+    private(set) var disputes: [[Disagreement]] = []
     private(set) var data = DataAgreement()
 
     init(_ first: ClusterLook, at time: UInt64) {
@@ -15,6 +17,7 @@ struct MemberHistory {
 
     mutating func add(_ look: ClusterLook, at time: UInt64) {
         looks.append((time, look))
+        disputes.append(Disagreement.all(among: look.views))
         data.add(look.views, at: time)
     }
 

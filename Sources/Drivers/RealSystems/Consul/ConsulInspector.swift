@@ -9,30 +9,6 @@ extension Consul {
     func inspector(of servers: ConsulServers, _ survey: Survey) -> any Inspector { ConsulInspector(servers, survey) }
 }
 
-/// The facts of `/v1/agent/self`. A token needs `agent:read` for them.
-struct ConsulAgent: Sendable {
-    let name: String
-    let version: String
-    let datacenter: String?
-    /// The address under which Raft knows a server; nil for a client agent.
-    let peer: String?
-    let isInMemory: Bool
-    /// The figures of a server's Raft.
-    let raft: [String: String]
-
-    init?(_ body: Bytes) {
-        guard let all = try? JSONSerialization.jsonObject(with: Data(body.array)) as? [String: Any],
-            let configuration = all["Config"] as? [String: Any], let member = all["Member"] as? [String: Any],
-            let tags = member["Tags"] as? [String: String], let host = member["Addr"] as? String
-        else { return nil }
-        (name, version) = (configuration["NodeName"] as? String ?? host, configuration["Version"] as? String ?? "")
-        datacenter = tags["dc"]
-        peer = tags["role"] == "consul" ? "\(host.contains(":") ? "[\(host)]" : host):\(tags["port"] ?? "")" : nil
-        isInMemory = (all["DebugConfig"] as? [String: Any])?["DevMode"] as? Bool == true
-        raft = (all["Stats"] as? [String: Any])?["raft"] as? [String: String] ?? [:]
-    }
-}
-
 /// Examines Consul by its agents and by autopilot. It asks only the agents under `--connect`.
 final class ConsulInspector: Inspector, @unchecked Sendable {  // one thread at a time uses it
     private struct Answer {
@@ -64,6 +40,8 @@ final class ConsulInspector: Inspector, @unchecked Sendable {  // one thread at 
     private let servers: ConsulServers
     private let survey: Survey
     private var agents: [ConsulAgent] = []
+    /// The agent that knew the latest leader in the last look.
+    private var guide: Int?
     /// The servers as an agent has last listed them.
     private var listing: (peers: [String], autopilot: [Autopilot.Server]) = ([], [])
 
@@ -147,7 +125,7 @@ final class ConsulInspector: Inspector, @unchecked Sendable {  // one thread at 
         }
         agents = answers.compactMap { $0?.agent }
         let term = { (answer: Answer?) in answer?.agent?.raft["term"].flatMap { UInt64($0) } }
-        let guide = answers.indices.filter { answers[$0]?.leader.isEmpty == false }.max {
+        guide = answers.indices.filter { answers[$0]?.leader.isEmpty == false }.max {
             term(answers[$0]) ?? 0 < term(answers[$1]) ?? 0
         }
         let leader = guide.flatMap { answers[$0]?.leader }
@@ -179,7 +157,8 @@ final class ConsulInspector: Inspector, @unchecked Sendable {  // one thread at 
     private func listed(_ peer: String, leader: String?) -> MemberLook {
         let entry = listing.autopilot.first { $0.address == peer }
         var member = MemberLook(listedAs: peer, name: entry?.name)
-        member.role = peer == leader ? .leader : entry?.votes == false ? .learner : .follower
+        let votes = entry?.votes ?? !agents.contains { $0.nonVoters.contains(peer) }
+        member.role = peer == leader ? .leader : votes ? .follower : .learner
         member.place = hostAndPort(in: peer).map { ($0.host, nil) }
         guard let entry else {
             member.state = .hidden(reason: "it needs its address and agent:read, or operator:read")
@@ -203,9 +182,26 @@ final class ConsulInspector: Inspector, @unchecked Sendable {  // one thread at 
             } else {
                 HealthFinding(.ok, .sync, "the servers keep their log on disk")
             }
-        return [
-            sync, HealthFinding(.unknown, .space, "Consul has no quota, and doctor doesn't see its disk or its memory"),
-        ]
+        let space = HealthFinding(
+            .unknown, .space, "Consul has no quota, and doctor doesn't see its disk or its memory")
+        return [sync, space] + outsiders(among: look.members)
+    }
+
+    /// Agents pass requests to every server in gossip, also to one that has a Raft of its own.
+    private func outsiders(among members: [MemberLook]) -> [HealthFinding] {
+        guard let guide, !listing.peers.isEmpty else { return [] }
+        let outcome: Result<Bytes, Failure> = survey.ask([guide]) { [self] server, _, call in
+            get("/v1/agent/members", from: server, call) { call.answer($0.body) }
+        }[0]
+        let gossip = (try? JSONDecoder().decode([ConsulGossipMember].self, from: Data(outcome.get().array))) ?? []
+        return gossip.compactMap { entry in
+            guard let peer = entry.peer, !members.contains(where: { $0.identity == peer }) else { return nil }
+            let found = "the server \(entry.name) is in the gossip, but not in the leader's Raft"
+            let advice = "Check whether it leads a cluster of its own. At most one server may have -bootstrap."
+            return entry.tags["bootstrap"] == nil
+                ? HealthFinding(.warning, .members, found, advice: advice).ifLasting(found)
+                : HealthFinding(.failure, .members, found, advice: advice)
+        }
     }
 }
 

@@ -91,4 +91,11 @@ struct AgreementTests {
         #expect(findings.map(\.level) == [.failure, .warning, .ok])
         #expect(findings[1].found.hasSuffix("b ends on 1970-01-15 at 00:00 UTC"))
     }
+
+    @Test("a member that names two leaders in turn is split, whichever it names last", arguments: [UInt64(16), 17])
+    func flapping(seconds: UInt64) {
+        #expect(
+            report(on: history(seconds: seconds) { $2.claims[.leader] = $1 == "c" && $0 % 2 == 0 ? "y" : "x" }).level
+                == .failure)
+    }
 }
