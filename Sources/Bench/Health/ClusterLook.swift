@@ -37,6 +37,8 @@ package struct MemberLook: Sendable {
     package var isPresumed = false
     /// Whether it counts as down although it runs, because it answers every request with an error.
     package var isRefusing = false
+    /// Whether it has stated its identity itself, so that it is none of the other listed members.
+    package var isIdentified = false
     var isLagging = false
 
     package init(identity: String, name: String? = nil) { (self.identity, self.name) = (identity, name ?? identity) }
@@ -67,6 +69,8 @@ package struct MemberGroup: Sendable {
     package var hasHiddenLeader = false
     /// Whether the cluster has listed its members. Otherwise there may be more.
     package var isListed = true
+    /// Whether the inspector sees a missing link between two followers.
+    package var showsLinks = false
     /// The number of the latest election; nil if the product doesn't count them.
     package var election: UInt64?
 
@@ -89,11 +93,12 @@ package struct MemberGroup: Sendable {
         let clues: [(MemberLook, MemberLook) -> Bool] = [
             { $0.place?.host == $1.place?.host && $0.place?.port == $1.place?.port },
             { $0.place?.host == $1.place?.host && $1.state != .up }, { $1.isDown }, { $1.isHidden },
-            { own, _ in own.state == .up },
+            { $0.state == .up && (scheme == .primary || $1.trouble != nil) },
         ]
         for isSame in clues {
             unknown.removeAll { place in
-                guard let entry = rest.firstIndex(where: { isSame(members[place], $0) }) else { return false }
+                guard !members[place].isIdentified, let entry = rest.firstIndex(where: { isSame(members[place], $0) })
+                else { return false }
                 members[place].take(rest.remove(at: entry))
                 return true
             }

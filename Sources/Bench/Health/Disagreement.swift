@@ -44,7 +44,7 @@ struct Disagreement: Equatable {
         switch topic {
         case .cluster, .leadership:
             "Check the addresses. If they should be one cluster, stop one side, save its data, and let it join the other."
-        case .members, .leader: "Check the addresses, and the configuration of the server that is named first."
+        case .members, .leader: "Check the addresses, and each server's configuration."
         case .placement: "Clients may be sent in circles. Give the keys in dispute to one member, on every server."
         }
     }

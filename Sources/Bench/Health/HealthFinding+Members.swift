@@ -7,6 +7,10 @@ extension HealthFinding {
         let look = history.last
         let first = [members(of: look, addresses: addresses)] + certificates(look.certificateEnds, at: .now())
         guard look.isReached else { return first }
+        // Without one leader and one list, the other findings would blame sound members.
+        guard history.disagreements.isEmpty else {
+            return history.findingsOnAgreement + first + [latency(in: history, rules)].compactMap(\.self)
+        }
         let quorums = look.groups.filter { $0.scheme == .quorum && $0.isLed }.map(failover)
         let others = [worst(of: quorums), elections(in: history), latency(in: history, rules), lag(in: history)]
         return history.findingsOnAgreement + first + others.compactMap(\.self)
@@ -65,7 +69,8 @@ extension HealthFinding {
                 ? [] : ["\(few(presumed)) \(presumed.count == 1 ? "is" : "are") connected, but not asked"])
         let rest = addresses - own.count { $0.given != nil } - all.count { $0.role == .gateway && !$0.isSound }
         let gateways =
-            rest > 0 ? ["\(rest) \(rest == 1 ? "address only passes" : "addresses only pass") clients on"] : []
+            rest > 0
+            ? ["\(rest) \(rest == 1 ? "address has no data of its" : "addresses have no data of their") own"] : []
         let found = (count + [lead] + details + gateways).joined(separator: "; ")
         if lacksQuorum || !look.isServing {
             return HealthFinding(
@@ -98,7 +103,9 @@ extension HealthFinding {
             return HealthFinding(.unknown, .failover, "the cluster doesn't list its members to this login")
         }
         if least > 0 {
-            return HealthFinding(.ok, .failover, "it would survive the loss of \(least) of its \(voters.count) voters")
+            let condition = group.showsLinks ? "" : ", if the rest reach each other"
+            return HealthFinding(
+                .ok, .failover, "it would survive the loss of \(least) of its \(voters.count) voters" + condition)
         }
         if least + hidden > 0 {
             return HealthFinding(

@@ -75,7 +75,7 @@ struct MemberHistory {
         guard let now = seen.last, let lead = now.group.leaders.first?.position,
             let then = seen.last(where: { now.time - $0.time >= Self.longestLag })
         else { return false }
-        return [then, now].allSatisfy { $0.own.position ?? 0 > lead }
+        return [then, now].allSatisfy { $0.own.role != .leader && $0.own.position ?? 0 > lead }
     }
 
     /// The members that took over during the check, and whether a leader was missing or elected again.

@@ -141,6 +141,7 @@ final class ConsulInspector: Inspector, @unchecked Sendable {  // one thread at 
                 answer.readNanoseconds, answer.agent?.name ?? asked[server].name
             )
             asked[server].identity = answer.agent?.peer ?? asked[server].identity
+            asked[server].isIdentified = answer.agent != nil
             asked[server].role =
                 answer.agent?.peer == nil ? .gateway : answer.agent?.peer == leader ? .leader : .follower
             asked[server].position = answer.agent?.raft["applied_index"].flatMap { UInt64($0) }

@@ -69,6 +69,7 @@ final class EtcdInspector: Inspector, @unchecked Sendable {  // one thread at a 
         let latest = EtcdView.latest(of: views)
         for case (let server, let answer?) in answers.enumerated() {
             asked[server].identity = answer.id.map { String($0, radix: 16) } ?? asked[server].identity
+            asked[server].isIdentified = answer.id ?? 0 != 0
             asked[server].readNanoseconds = answer.readNanoseconds
             guard let status = answer.view.status else { continue }
             asked[server].position = status.number(7)
@@ -79,12 +80,23 @@ final class EtcdInspector: Inspector, @unchecked Sendable {  // one thread at a 
         let list = latest?.list ?? views.lazy.compactMap(\.list).first
         var group = MemberGroup(
             .quorum, asked: asked, listed: EtcdMember.all(in: list).map { listed($0, leader: latest?.leader) })
+        if latest != nil { Self.doubtLostMajority(in: &group) }
+        group.showsLinks = metrics.values.count { $0.last["etcd_server_has_leader"] != nil } >= group.members.count
         group.isListed = list != nil
         group.hasHiddenLeader =
             views.contains { $0.status == nil } || (latest != nil && list == nil && group.leaders.isEmpty)
         group.election = latest?.term ?? answers.compactMap { $0?.header?.number(4) }.max()
         let version = views.lazy.compactMap(\.status).first.map { "etcd \($0.bytes(2))" }
         return survey.look(version: version, groups: [group], views: memberViews())
+    }
+
+    /// A leader without a majority steps down. If it doesn't, members that it can't connect to are reaching it.
+    private static func doubtLostMajority(in group: inout MemberGroup) {
+        let voters = group.members.filter { [.leader, .follower].contains($0.role) }
+        guard 2 * voters.count(where: \.isDown) >= voters.count else { return }
+        for (place, member) in group.members.enumerated() where member.isDown && member.given == nil {
+            group.members[place].state = .hidden(reason: "no connection at its peer URL")
+        }
     }
 
     /// A member as the others see it.

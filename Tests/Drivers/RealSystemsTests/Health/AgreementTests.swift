@@ -98,4 +98,14 @@ struct AgreementTests {
             report(on: history(seconds: seconds) { $2.claims[.leader] = $1 == "c" && $0 % 2 == 0 ? "y" : "x" }).level
                 == .failure)
     }
+
+    @Test("a stranger doesn't take the name of a member that wasn't asked")
+    func stranger() {
+        var stranger = MemberLook(identity: "x")
+        stranger.isIdentified = true
+        #expect(
+            MemberGroup(.quorum, asked: [stranger], listed: [MemberLook(identity: "a")]).members.map(\.name) == [
+                "x", "a",
+            ])
+    }
 }
