@@ -14,6 +14,11 @@ extension HealthFinding {
         let text = "\(error)".split(separator: "; ").enumerated().filter { $0 == 0 || !$1.contains("--") }.map(
             \.element
         ).joined(separator: "; ")
+        if text.contains("of different ensembles") {
+            return [
+                HealthFinding(.failure, .members, text, advice: "Check the addresses, and each server's configuration.")
+            ]
+        }
         guard ["timed_out", "timed out", "no answer", "deadline exceeded"].contains(where: { text.contains($0) }) else {
             return withoutLoad(text, advice: "The check needs room, and a login that may write under --key-prefix.")
         }

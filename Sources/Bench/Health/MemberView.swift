@@ -21,12 +21,17 @@ package struct MemberView: Sendable {
         let point: String
         /// Whether the server has read value and point in one step. Otherwise a write may have come between them.
         let isExact: Bool
+        /// Whether equal digests vouch for the values, and not only for a count.
+        let coversValues: Bool
 
-        package init(_ kind: String, _ value: String, at point: String, isExact: Bool = false) {
+        package init(
+            _ kind: String, _ value: String, at point: String, isExact: Bool = false, coversValues: Bool = false
+        ) {
             self.kind = kind
             self.value = value
             self.point = point
             self.isExact = isExact
+            self.coversValues = coversValues
         }
     }
 

@@ -71,6 +71,8 @@ package enum AnswerReaders {
         _ = PostgreSQLInspector.replication(of: facts, among: [])
         _ = PostgreSQLBacklog(name: "", isStandby: false, facts: facts).findings
         let members = ZooKeeperInspector.members(in: text) + [RedisInspector.replica(in: text)].compactMap(\.self)
+        _ = ZooKeeperQuorums(text)?.failover(among: members)
+        _ = ConsulAgent(bytes)?.nonVoters
         let group = MemberGroup(.quorum, asked: Array(members.prefix(1)), listed: members)
         precondition(group.members.count == members.count, "a member counts once")
         return !members.isEmpty || metrics.syncSeconds(at: 0.99) != nil || !RedisClusterEntry.all(in: text).isEmpty

@@ -20,20 +20,23 @@ final class ZooKeeperInspector: Inspector, @unchecked Sendable {  // one thread 
     }
 
     let rules = HealthRules(product: "zookeeper", slowMilliseconds: 100, source: "ZooKeeper's Monitor Guide")
-    private let servers: ZooKeeperServers
-    private let survey: Survey
+    let servers: ZooKeeperServers
+    let survey: Survey
     /// The servers that have served the last look's read, with their names.
-    private var serving: [(server: Int, name: String)] = []
+    private(set) var serving: [(server: Int, name: String)] = []
 
-    private var showsDigests = false
+    var showsDigests = false
+    private(set) var quorums: ZooKeeperQuorums?
+    /// The servers that were behind the leader in the last look.
+    private(set) var behind: [(server: Int, name: String)] = []
 
     init(_ servers: ZooKeeperServers, _ survey: Survey) { (self.servers, self.survey) = (servers, survey) }
 
-    private func session(_ server: Int, _ work: Pending, _ body: @escaping (ZooKeeperConnection) -> Void) {
+    func session(_ server: Int, _ work: Pending, _ body: @escaping (ZooKeeperConnection) -> Void) {
         survey.control.kept("\(server)") { servers.route($0, to: [server]) }.use(work, body)
     }
 
-    private func ask(_ word: String, of server: Int, _ seat: Seat, _ work: Pending, then: @escaping (String) -> Void) {
+    func ask(_ word: String, of server: Int, _ seat: Seat, _ work: Pending, then: @escaping (String) -> Void) {
         Route(seat, servers: [server]) { [servers] in
             WholeAnswer(to: word, seat, server: $0, at: servers.endpoints[$0], then: then)
         }
@@ -81,7 +84,14 @@ final class ZooKeeperInspector: Inspector, @unchecked Sendable {  // one thread 
                 (asked[server].readNanoseconds, configuration) = (time, configuration ?? listing)
                 // A session's ID begins with the number of the server that has opened it.
                 if listing?.isEmpty == false { asked[server].identity = "server.\(session >> 56)" }
-                views.append(Self.view(of: asked[server], facts, session: session, configuration: listing))
+                views.append(
+                    Self.view(
+                        of: asked[server], facts, session: session, configuration: listing, checksDigests: showsDigests)
+                )
+                var namesake = MemberView(of: asked[server].name, scope: asked[server].identity)
+                namesake.claims[.cluster] =
+                    "the \(asked[server].identity) with sessions 0x\(String(session >> 20, radix: 16))…"
+                views.append(namesake)
                 serving.append((server, asked[server].name))
             } else if facts["Mode"] != nil, case .down(let reason) = asked[server].state {
                 (asked[server].state, asked[server].trouble) = (.up, "serves no session (\(reason))")
@@ -91,12 +101,18 @@ final class ZooKeeperInspector: Inspector, @unchecked Sendable {  // one thread 
             }
             if asked[server].state == .up { modes.append(facts["Mode"]) }
         }
+        quorums = ZooKeeperQuorums(configuration ?? "")
+        let lead = asked.first { $0.role == .leader }?.position ?? 0
+        behind = serving.filter { asked[$0.server].position ?? .max < lead }
         let group = group(asked, modes: modes, configuration, epoch: epochs.max())
         return survey.look(version: version, groups: [group], views: views)
     }
 
     /// - Parameter facts: the answer to `srvr`.
-    static func view(of member: MemberLook, _ facts: [String: String], session: UInt64?, configuration: String?)
+    static func view(
+        of member: MemberLook, _ facts: [String: String], session: UInt64?, configuration: String?,
+        checksDigests: Bool = false
+    )
         -> MemberView
     {
         var view = MemberView(of: member.name)
@@ -110,7 +126,7 @@ final class ZooKeeperInspector: Inspector, @unchecked Sendable {  // one thread 
             return voters.isEmpty ? "no ensemble" : voters.joined(separator: ", ")
         }
         if let count = facts["Node count"], let position = facts["Zxid"] {
-            view.digests = [MemberView.Digest("number of nodes", count, at: position)]
+            view.digests = [MemberView.Digest("number of nodes", count, at: position, coversValues: checksDigests)]
         }
         return view
     }
@@ -152,105 +168,6 @@ final class ZooKeeperInspector: Inspector, @unchecked Sendable {  // one thread 
     static func facts(in text: String, separator: String) -> [String: String] {
         let pairs = text.split(whereSeparator: \.isNewline).map { $0.split(separator: separator, maxSplits: 1) }
         return Dictionary(pairs.filter { $0.count == 2 }.map { (String($0[0]), String($0[1])) }) { first, _ in first }
-    }
-
-    // MARK: Findings
-
-    func findings(on look: ClusterLook) -> [HealthFinding] {
-        let reports: [Result<String, Failure>] = survey.ask(serving.map(\.server)) { server, seat, call in
-            self.ask("mntr", of: server, seat, call, then: call.answer)
-        }
-        let figures = zip(serving.map(\.name), reports).map { name, report in
-            (
-                name: name,
-                values: Self.facts(in: (try? report.get()) ?? "", separator: "\t").compactMapValues { Double($0) }
-            )
-        }
-        guard !figures.isEmpty else { return [] }
-        showsDigests = figures.allSatisfy { $0.values[Self.mismatches] != nil }
-        let unasked = look.members.filter(\.isHidden).map { HealthFinding(.unknown, .sync, "\($0.name) wasn't asked") }
-        return figures.flatMap {
-            [
-                Self.sync(of: $0.name, $0.values), Self.files(of: $0.name, $0.values),
-                Self.digest(of: $0.name, $0.values),
-            ].compactMap(\.self)
-        }
-            + unasked + fullQuotas()
-            + [HealthFinding(.unknown, .space, "ZooKeeper shows neither its free disk nor its free heap")]
-    }
-
-    private static func sync(of name: String, _ figures: [String: Double]) -> HealthFinding {
-        guard let syncs = figures["zk_cnt_fsynctime"],
-            let flushes = figures["zk_cnt_sync_processor_queue_flush_time_ms"], flushes > 0
-        else {
-            return HealthFinding(
-                .unknown, .sync, "\(name) doesn't show its syncs",
-                advice: figures.isEmpty ? "Add mntr to 4lw.commands.whitelist." : nil)
-        }
-        guard syncs > 0 else {
-            return HealthFinding(
-                .warning, .sync, "\(name) doesn't sync its log, so a power failure loses acknowledged writes",
-                advice: "Remove forceSync=no.", source: "ZooKeeper Administrator's Guide, unsafe options")
-        }
-        return HealthFinding(.ok, .sync, "the log is synced")
-    }
-
-    private static let mismatches = "zk_digest_mismatches_count"
-
-    /// From version 3.6, a server compares its data with the leader's digest after each write.
-    private static func digest(of name: String, _ figures: [String: Double]) -> HealthFinding? {
-        guard let count = figures[mismatches], count > 0 else { return nil }
-        return HealthFinding(
-            .failure, .data, "\(name) has found other data than its leader's (digest mismatches: \(count.whole))",
-            advice: "Save the data of both. Then start the wrong server without its data, so that it copies the rest.")
-    }
-
-    private static func files(of name: String, _ figures: [String: Double]) -> HealthFinding? {
-        guard let open = figures["zk_open_file_descriptor_count"], let most = figures["zk_max_file_descriptor_count"]
-        else { return nil }
-        let found = "\(name) has \(open.whole) of \(most.whole) files and connections open"
-        guard HealthFinding.isNearlyFull(open, of: most) else { return HealthFinding(.ok, .connections, found) }
-        return HealthFinding(
-            .warning, .connections, found, advice: "Raise its limit of open files.", source: "90 %, \(HealthRules.own)")
-    }
-
-    /// Visits the nodes under `/zookeeper/quota` for at most two seconds.
-    private func fullQuotas() -> [HealthFinding] {
-        let (root, server, end) = ("/zookeeper/quota", serving[0].server, MonotonicClock.now() + .seconds(2))
-        var (paths, findings) = ([root], [HealthFinding]())
-        while let path = paths.popLast(), MonotonicClock.now() < end {
-            let outcomes: [Result<[String], Failure>] = survey.ask([0, 1, 2]) { question, _, call in
-                self.session(server, call) { connection in
-                    guard question > 0 else {
-                        return connection.children(of: Bytes(path), call) {
-                            call.answer(((try? $0.get()) ?? []).map(\.text))
-                        }
-                    }
-                    connection.get(Bytes("\(path)/zookeeper_\(question == 1 ? "limits" : "stats")"), call) {
-                        call.answer([(try? $0.get())?.value.text ?? ""])
-                    }
-                }
-            }
-            let answers = outcomes.map { (try? $0.get()) ?? [] }
-            paths += answers[0].filter { !$0.hasPrefix("zookeeper_") }.prefix(1_000).map { "\(path)/\($0)" }
-            findings += Self.quotas(
-                of: String(path.dropFirst(root.count)), limits: answers[1].joined(), usage: answers[2].joined())
-        }
-        return findings
-    }
-
-    private static func quotas(of path: String, limits: String, usage: String) -> [HealthFinding] {
-        let (most, used) = (ZooKeeperServers.numbers(in: limits), ZooKeeperServers.numbers(in: usage))
-        let kinds = [("countHardLimit", "count"), ("byteHardLimit", "bytes"), ("count", "count"), ("bytes", "bytes")]
-        return kinds.compactMap { limit, count in
-            guard let most = most[limit], let used = used[count],
-                HealthFinding.isNearlyFull(Double(used), of: Double(most))
-            else { return nil }
-            return HealthFinding(
-                .warning, .space,
-                "\(path) is nearly full: \(used) of its quota of \(most) \(count == "count" ? "nodes" : "bytes")",
-                advice: "Delete nodes there, or raise the quota with 'setquota'.", source: "90 %, \(HealthRules.own)")
-        }
     }
 }
 

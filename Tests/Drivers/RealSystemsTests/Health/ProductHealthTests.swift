@@ -67,4 +67,12 @@ struct ProductHealthTests {
         }
         #expect(SentinelReport.findings(on: reports, primaries: [address], hasSpare: true).map(\.level).max() == level)
     }
+
+    @Test("a server that every quorum needs by its weight is named")
+    func weights() {
+        let members = (1...3).map { MemberLook(identity: "server.\($0)") }
+        #expect(
+            ZooKeeperQuorums("group.1=1:2:3\nweight.3=2")?.failover(among: members).found.hasSuffix("without server.3")
+                == true)
+    }
 }
