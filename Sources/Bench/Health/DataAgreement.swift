@@ -16,13 +16,17 @@ struct DataAgreement {
         let other: MemberView.Digest
 
         var isProved: Bool {
-            times.count >= (one.isExact ? 3 : 5) && times[times.count - 1] - times[0] >= 2_000_000_000
+            // A hash is too costly to be asked for often.
+            if one.isExact, one.coversValues { return times.count >= 2 }
+            return times.count >= (one.isExact ? 3 : 5) && times[times.count - 1] - times[0] >= 2_000_000_000
         }
     }
 
     private var differences: [Pair: Difference] = [:]
     /// For each kind, the members whose digest has been equal to another's.
     private var confirmed: [String: Set<String>] = [:]
+    /// The members whose values have been equal to another's.
+    private var proved: Set<String> = []
     private var latest: UInt64 = 0
     private(set) var hasDigests = false
 
@@ -43,19 +47,23 @@ struct DataAgreement {
         if one.value == other.value {
             differences[pair] = nil
             confirmed[pair.kind, default: []].insert(pair.one)
+            if one.coversValues { proved.insert(pair.one) }
         } else {
             differences[pair] = Difference(times: (differences[pair]?.times ?? []) + [latest], one: one, other: other)
         }
     }
 
-    var hasDiverged: Bool { differences.values.contains(where: \.isProved) }
+    private var hasDiverged: Bool { differences.values.contains(where: \.isProved) }
 
-    /// The differences that one unlucky read in the past doesn't explain.
+    /// The differences that one unlucky read doesn't explain.
     private var suspect: [Pair: Difference] {
-        differences.filter { $1.one.isExact || $1.times.count > 1 || $1.times.last == latest }
+        differences.filter { $1.one.isExact || $1.times.count > 1 }
     }
 
-    var isOpen: Bool { !hasDiverged && !suspect.isEmpty }
+    var isSuspect: Bool { !suspect.isEmpty }
+
+    /// Whether another look could tell more.
+    var isOpen: Bool { !hasDiverged && (isSuspect || differences.values.contains { $0.times.last == latest }) }
 
     /// - Parameter holders: the number of members whose data has a copy.
     func finding(holders: Int) -> HealthFinding? {
@@ -63,7 +71,7 @@ struct DataAgreement {
             return HealthFinding(
                 .failure, .data, words,
                 advice:
-                    "Save the data of both sides. Then replace the wrong member by an empty one, which copies the rest."
+                    "Save the data of both sides, and find out which is right. Then replace the wrong member."
             )
         }
         if let words = Self.words(of: suspect) {
@@ -71,7 +79,10 @@ struct DataAgreement {
         }
         guard holders > 1, hasDigests else { return nil }
         let kinds = confirmed.filter { $0.value.count >= holders }.keys.sorted()
-        guard kinds.isEmpty else { return HealthFinding(.ok, .data, "all copies have the same \(kinds.listed())") }
+        if proved.count >= holders { return HealthFinding(.ok, .data, "all copies are equal by their hashes") }
+        guard kinds.isEmpty else {
+            return HealthFinding(.unknown, .data, "all copies have the same \(kinds.listed()); values may still differ")
+        }
         let compared = confirmed.values.map(\.count).max() ?? 0
         return HealthFinding(
             .unknown, .data, "\(compared) of \(holders) members could be compared at the same position")

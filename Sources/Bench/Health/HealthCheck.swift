@@ -104,7 +104,7 @@ package struct HealthCheck {
 
     private func startLoad(in history: MemberHistory, after findings: [HealthFinding], until end: UInt64) -> LightLoad {
         let look = history.last
-        if !history.disagreements.isEmpty || history.data.isOpen || history.data.hasDiverged {
+        if !history.disagreements.isEmpty || history.data.isSuspect {
             return LightLoad(HealthFinding.withoutLoad("no load was sent, because the members disagreed"))
         }
         if let obstacle = findings.first(where: { ($0.level == .failure && $0.passingState == nil) || !look.isReached })

@@ -48,7 +48,7 @@ extension MemberHistory {
             all.removeAll { $0.subject == .writes && $0.level == .unknown }
         }
         // These findings take the servers for one cluster with one history.
-        if !disagreements.isEmpty || data.isOpen || all.contains(where: { $0.subject == .data && $0.counts }) {
+        if !disagreements.isEmpty || data.isSuspect || all.contains(where: { $0.subject == .data && $0.counts }) {
             all.removeAll { [.failover, .elections, .lag, .replication].contains($0.subject) && !$0.counts }
         }
         return all + load

@@ -67,17 +67,12 @@ extension EtcdInspector {
         let shared = voters.compactMap { answers[$0]?.view.status?.message(1)?.number(3) }.min()
         guard voters.count > 1, let shared, !isTooLarge, hashing.begin(at: MonotonicClock.now()) else { return [:] }
         let revision = hashing.takesCurrentRevision ? 0 : shared
-        let outcomes: [Result<ProtobufMessage, Failure>] = survey.control.askEach(voters, within: .seconds(5)) {
-            [self] member, _, call in
-            servers.keptRoute(to: member, survey.control).use(call) {
-                $0.call(
-                    "/etcdserverpb.Maintenance/HashKV", ProtobufWriter { $0.write(1, revision) }, call,
-                    then: call.answer)
-            }
-        }
+        let end = MonotonicClock.now() + .seconds(8)
         var digests: [Int: MemberView.Digest] = [:]
         var results: [[String]] = []
-        for (server, outcome) in zip(voters, outcomes) {
+        // One at a time, so that the others go on committing.
+        for server in voters where !hashing.isDone {
+            let outcome = hash(on: server, at: revision, until: end)
             // A member that is still hashing must not get more of that work.
             if case .failure(let failure) = outcome, [.timedOut, .rejected].contains(failure.error) {
                 hashing.isDone = true
@@ -86,7 +81,8 @@ extension EtcdInspector {
             // The hash depends on the last compaction, and on the version.
             let hashed = revision == 0 ? response.message(1)?.number(3) ?? 0 : revision
             let point = "\(hashed) \(response.number(3)) \(answers[server]?.view.status?.bytes(2).text ?? "")"
-            digests[server] = MemberView.Digest("hash", "\(response.number(2))", at: point, isExact: true)
+            digests[server] = MemberView.Digest(
+                "hash", "\(response.number(2))", at: point, isExact: true, coversValues: true)
             results.append([point, "\(response.number(2))"])
         }
         let isComparable = results.count == voters.count && Set(results.map { $0[0] }).count == 1
@@ -94,5 +90,15 @@ extension EtcdInspector {
         if isComparable, Set(results).count == 1 { hashing.isDone = true }
         if !isComparable { hashing.takesCurrentRevision.toggle() }
         return digests
+    }
+
+    private func hash(on server: Int, at revision: UInt64, until end: UInt64) -> Result<ProtobufMessage, Failure> {
+        survey.control.askEach([server], within: end - min(end, MonotonicClock.now())) { [self] member, _, call in
+            servers.keptRoute(to: member, survey.control).use(call) {
+                $0.call(
+                    "/etcdserverpb.Maintenance/HashKV", ProtobufWriter { $0.write(1, revision) }, call,
+                    then: call.answer)
+            }
+        }[0]
     }
 }

@@ -59,7 +59,11 @@ struct AgreementTests {
     func undiverged() {
         let lagging = history(seconds: 9) { $2.digests = [.init("count", $1, at: $1)] }
         #expect(lagging.findingsOnAgreement.map(\.level) == [.unknown] && report(on: lagging).level == .ok)
-        let unlucky = history(seconds: 20) { $2.digests = [.init("count", $0 % 4 == 0 ? "1" : $1, at: "1")] }
+        let counted = history(seconds: 5) { $2.digests = [.init("count", "1", at: "1")] }
+        #expect(counted.findingsOnAgreement.map(\.level) == [.unknown])
+        let unlucky = history(seconds: 20) {
+            $2.digests = [.init("count", $0 % 4 == 0 ? "1" : $1, at: "1", coversValues: true)]
+        }
         #expect(unlucky.findingsOnAgreement.map(\.level) == [.ok])
     }
 
