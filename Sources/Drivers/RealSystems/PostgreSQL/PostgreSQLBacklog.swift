@@ -16,8 +16,8 @@ struct PostgreSQLBacklog {
         let archives =
             "current_setting('archive_mode') <> 'off' AND (NOT pg_is_in_recovery() OR current_setting('archive_mode') = 'always')"
         let waiting = Facts.query(
-            "unarchived", "count(*)",
-            rest: "FROM \(archiveListing)() WHERE name LIKE '%.ready' AND modification < now() - interval '5 min'")
+            "unarchived", "count(*)", "min(name)", "min(modification) < now() - interval '5 min'",
+            rest: "FROM \(archiveListing)() WHERE name LIKE '%.ready'")
         return [
             // Older versions have no wal_status.
             Facts.query(
@@ -78,16 +78,15 @@ struct PostgreSQLBacklog {
                 .warning, .archive, "\(name) can't archive \(row[1]), so its log fills the disk", advice: advice)
         }
         // A command that hangs or isn't found counts no failure.
-        guard let waiting = facts["unarchived"] else {
+        guard let waiting = facts.rows("unarchived", fields: 3).first else {
             return HealthFinding(
                 .unknown, .archive, "this login doesn't see the files that wait", advice: "Grant it pg_monitor.")
         }
-        guard waiting == "0" else {
-            return HealthFinding(
-                .warning, .archive, "\(waiting) files of log on \(name) have long waited for the archive",
-                advice: advice,
-                source: "5 min, \(HealthRules.own)")
-        }
+        let backlog = HealthFinding(
+            .warning, .archive, "the archive of \(name) is behind by \(waiting[0]) of its files", advice: advice,
+            source: "5 min, or 3 files and no progress, \(HealthRules.own)")
+        if waiting[2] == "true" { return backlog }
+        if Int(waiting[0]) ?? 0 >= 3 { return backlog.ifLasting(name + waiting[1]) }
         return row[2].isEmpty
             ? HealthFinding(.unknown, .archive, "\(name) has archived nothing yet")
             : HealthFinding(.ok, .archive, "\(name) has archived its log up to \(row[2])")
@@ -118,6 +117,7 @@ struct PostgreSQLBacklog {
     private var paused: HealthFinding? {
         guard facts["paused"] == "true" else { return nil }
         return HealthFinding(
-            .warning, .lag, "\(name) has paused its replay", advice: "Run pg_wal_replay_resume() there.")
+            .warning, .lag, "\(name) has paused its replay",
+            advice: "Read its log for the cause. If a setting is too low, resuming shuts it down.")
     }
 }

@@ -23,7 +23,9 @@ struct PostgreSQLFacts: Sendable {
     var isStandby: Bool { self["standby"] == "true" }
     /// The name, the state, the kind of replication and the replayed position of each standby that it feeds.
     /// An archiver, such as pg_receivewal, replays nothing and is no standby.
-    var standbys: [[String]] { rows("feeds", fields: 4).filter { $0[1] != "streaming" || !$0[3].isEmpty } }
+    var standbys: [[String]] {
+        rows("feeds", fields: 4).filter { $0[1] != "startup" && ($0[1] != "streaming" || !$0[3].isEmpty) }
+    }
 
     /// The number of standbys for which a commit waits.
     var awaitedStandbys: Int {

@@ -21,6 +21,8 @@ final class PostgreSQLInspector: Inspector, @unchecked Sendable {  // one thread
 
     /// The system identifier of each server that has been asked for it.
     private var systems: [Int: Facts] = [:]
+    /// The ``leastFed`` of the look before. Within one look, any standby can seem behind.
+    private var formerLeastFed: UInt64 = 0
 
     private static let state =
         ([
@@ -51,10 +53,15 @@ final class PostgreSQLInspector: Inspector, @unchecked Sendable {  // one thread
                 rest: "FROM pg_stat_replication WHERE state IS DISTINCT FROM 'backup' AND pid NOT IN "
                     + "(SELECT active_pid FROM pg_replication_slots WHERE slot_type = 'logical' AND active) ORDER BY replay_lsn, pid LIMIT 64"
             ),
-        ] + settings.map { Facts.query($0, "current_setting('\($0)')") }).joined()
+        ] + (settings + sharedLimits).map { Facts.query($0, "current_setting('\($0)')") }).joined()
 
     private static let settings = [
         "server_version", "fsync", "full_page_writes", "synchronous_commit", "synchronous_standby_names",
+    ]
+
+    /// A standby stops if one of these is lower than on its primary.
+    private static let sharedLimits = [
+        "max_connections", "max_prepared_transactions", "max_locks_per_transaction", "max_worker_processes",
     ]
 
     private static let use =
@@ -80,6 +87,7 @@ final class PostgreSQLInspector: Inspector, @unchecked Sendable {  // one thread
 
     func look() -> ClusterLook {
         var members = survey.all.map(survey.member)
+        formerLeastFed = leastFed
         known = []
         for (server, outcome) in ask(Self.state, of: survey.all).enumerated() {
             guard let (time, facts) = members[server].take(outcome) else { continue }
@@ -148,14 +156,39 @@ final class PostgreSQLInspector: Inspector, @unchecked Sendable {  // one thread
                 ?? [HealthFinding(.unknown, .members, "\(member.name) didn't show its slots and waiting sessions")]
         }
         guard let primary else { return all }
-        let unfed = known.count { $0.facts["receivers"] == "1" } - known.flatMap(\.facts.standbys).count
-        if unfed > 0, !primary.facts.standbys.isEmpty {
-            let found = "a server that isn't under --connect feeds \(unfed) of the standbys"
-            all.append(
-                HealthFinding(.unknown, .members, found, advice: "Check their primary_conninfo.").ifLasting(found))
-            all.append(HealthFinding(.unknown, .failover, "a standby may be another primary's").ifLasting(found))
+        all += known.filter(\.facts.isStandby).flatMap { Self.lowLimits(of: $0.name, $0.facts, beside: primary.facts) }
+        return all + strangers + Self.replication(of: primary.facts, among: look.members)
+    }
+
+    /// The lowest position among the standbys that the given servers feed.
+    private var leastFed: UInt64 { known.flatMap(\.facts.standbys).map { UInt64($0[3]) ?? 0 }.min() ?? 0 }
+
+    /// Standbys that the given servers don't feed: there are too many, or one is behind all that they feed.
+    private var strangers: [HealthFinding] {
+        let fed = known.flatMap(\.facts.standbys)
+        let streaming = known.filter { $0.facts["receivers"] == "1" }
+        let least = min(leastFed, formerLeastFed)
+        let behind = streaming.first { $0.facts["position"].flatMap { UInt64($0) } ?? .max < least }
+        guard !fed.isEmpty, streaming.count > fed.count || behind != nil else { return [] }
+        let found = "\(behind?.name ?? "a standby") follows a server that isn't under --connect"
+        let findings = [
+            HealthFinding(.unknown, .members, found, advice: "Check its primary_conninfo."),
+            HealthFinding(.unknown, .failover, "a standby may be another primary's"),
+        ]
+        return behind == nil ? findings.map { $0.ifLasting(found) } : findings
+    }
+
+    static func lowLimits(of name: String, _ standby: PostgreSQLFacts, beside primary: PostgreSQLFacts)
+        -> [HealthFinding]
+    {
+        sharedLimits.compactMap { setting in
+            guard let own = standby[setting].flatMap({ Int($0) }), let needed = primary[setting].flatMap({ Int($0) }),
+                own < needed
+            else { return nil }
+            return HealthFinding(
+                .warning, .failover, "\(name) can't go on, since its \(setting) is below the primary's \(needed)",
+                advice: "Raise it there, and restart that standby.", source: "PostgreSQL's manual, hot standby")
         }
-        return all + Self.replication(of: primary.facts, among: look.members)
     }
 
     private static func sync(of name: String, _ facts: Facts) -> [HealthFinding] {

@@ -15,11 +15,11 @@ struct ProductHealthTests {
         arguments: [
             ("slot|s|false|lost||", "has lost"), ("slot|s|false|extended|2000|0/1", "nothing reads"),
             ("slot|s|false|reserved|10|0/1", nil), ("slot|s|true|extended|2000|0/1", "doesn't advance"),
-            ("archiver|true|0A|09", "can't archive 0A"), ("archiver|||09", "3 files"), ("prepared|g|20", "'g'"),
+            ("archiver|true|0A|09", "can't archive 0A"), ("archiver|||09", "behind by 3"), ("prepared|g|20", "'g'"),
             ("prepared|g|0.1", nil), ("unconfirmed|7", "waited for a standby"),
         ] as [(String, String?)])
     func backlog(row: String, words: String?) {
-        let all = facts([row, "max_wal_size|1000", "blocked|2", "unarchived|3"])
+        let all = facts([row, "max_wal_size|1000", "blocked|2", "unarchived|3|0A.ready|false"])
         let found = PostgreSQLBacklog(name: "a", isStandby: true, facts: all).findings.filter(\.counts).map(\.found)
         #expect(words.map { found.joined().contains($0) } ?? found.isEmpty, "\(found)")
     }
@@ -74,5 +74,12 @@ struct ProductHealthTests {
         #expect(
             ZooKeeperQuorums("group.1=1:2:3\nweight.3=2")?.failover(among: members).found.hasSuffix("without server.3")
                 == true)
+    }
+
+    @Test("a standby needs its primary's limits", arguments: [99, 100])
+    func limits(own: Int) {
+        let findings = PostgreSQLInspector.lowLimits(
+            of: "b", facts(["max_connections|\(own)"]), beside: facts(["max_connections|100"]))
+        #expect(findings.isEmpty == (own == 100))
     }
 }
