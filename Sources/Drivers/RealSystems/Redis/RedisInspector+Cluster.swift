@@ -1,3 +1,4 @@
+import ByteCoding
 import Health
 import LoopbackRuntime
 import RESP
@@ -20,7 +21,10 @@ extension RedisInspector {
         }
         guard !entries.isEmpty else {
             holders = given.filter { $0.member.state == .up }
-            return [MemberGroup(.idle, asked: given.map(\.member) + [MemberLook(listedAs: "the rest of the cluster")])]
+            var rest = MemberLook(identity: "the cluster's list of nodes")
+            rest.role = .gateway
+            rest.state = .hidden(reason: "the login needs CLUSTER NODES")
+            return [MemberGroup(.idle, asked: given.map(\.member) + [rest])]
         }
         // The given servers have just been asked.
         let others = sight(
@@ -65,6 +69,20 @@ extension RedisInspector {
             lists[place] = Array(entries.sorted { $0.id < $1.id }.prefix(Self.mostNodes))
         }
         return lists
+    }
+
+    /// A key that no load writes, in one of a node's own slots if there is such a key.
+    func absentKey(on name: String) -> String {
+        guard let own = listings.first(where: { $0.name == name })?.entries.first(where: \.isSelf) else {
+            return survey.absentKey
+        }
+        let ranges = own.slots.prefix(64).map { $0.split(separator: "-").compactMap { Int($0) } }.filter { !$0.isEmpty }
+        for number in 0..<RedisMap.slotCount {
+            let key = survey.absentKey + "\(number)"
+            let slot = Int(Bytes(key).withUnsafeBytes(RedisMap.checksum)) % RedisMap.slotCount
+            if ranges.contains(where: { $0[0] <= slot && slot <= $0[$0.count - 1] }) { return key }
+        }
+        return survey.absentKey
     }
 
     var clusterViews: [MemberView] {

@@ -7,7 +7,8 @@ import Records
 
 extension RedisInspector {
     private static let settings = [
-        "appendfsync", "min-slaves-to-write", "min-slaves-max-lag", "stop-writes-on-bgsave-error",
+        "appendfsync", "min-slaves-to-write", "min-slaves-max-lag", "stop-writes-on-bgsave-error", "requirepass",
+        "masterauth", "masteruser",
     ]
 
     func findings(on look: ClusterLook) -> [HealthFinding] {
@@ -35,6 +36,10 @@ extension RedisInspector {
             .compactMap(\.self)
         findings += replicated.map(Self.replication) + writes(on: primaries)
         findings += [failover(among: shards)].compactMap(\.self) + sentinelFindings() + clusterFindings
+        for shard in shards {
+            let own = all.filter { seen in shard.members.contains { $0.name == seen.member.name } }
+            findings += Self.successors(among: own, replicas: shard.members.count { $0.role != .leader && !$0.isDown })
+        }
         if let presumed = look.members.first(where: \.isPresumed) {
             findings.append(HealthFinding(.unknown, .sync, "nothing wrong was seen, but \(presumed.name) wasn't asked"))
         }
@@ -145,7 +150,7 @@ extension RedisInspector {
             return HealthFinding(
                 .warning, .replication,
                 "the replicas are asynchronous, so a failover loses all that a cut-off primary has taken",
-                advice: "Set min-replicas-to-write, which bounds the loss.",
+                advice: "With two or more replicas, set min-replicas-to-write 1, which bounds the loss.",
                 source: "Redis's documentation of replication")
         }
         guard case let good = primary.number("min_slaves_good_slaves") ?? needed, good < needed else {
@@ -158,43 +163,10 @@ extension RedisInspector {
             advice: "Bring a replica back, or lower min-replicas-to-write.")
     }
 
-    private func failover(among shards: [MemberGroup]) -> HealthFinding? {
-        guard !shards.isEmpty, shards.allSatisfy({ !$0.leaders.isEmpty }) else { return nil }
-        let spares = shards.map {
-            (primary: $0.leaders[0].name, count: $0.members.count { $0.role == .follower && $0.isSound })
-        }
-        let bare = spares.filter { $0.count == 0 }.map(\.primary)
-        if !bare.isEmpty,
-            holders.contains(where: { $0.facts["role"] == nil })
-                || shards.contains(where: { $0.members.contains(where: \.isHidden) })
-        {
-            return HealthFinding(.unknown, .failover, "the replicas aren't shown to this login")
-        }
-        if !bare.isEmpty, shards.contains(where: { $0.members.contains(where: \.mayBeSound) }) {
-            return .unaskedReplicas
-        }
-        guard bare.isEmpty else {
-            return HealthFinding(
-                .warning, .failover, "no replica could take over from \(HealthFinding.few(bare))",
-                advice: "Add a replica that may be promoted, or repair one.")
-        }
-        guard mode != .cluster || shards.count >= 3 else {
-            return HealthFinding(
-                .warning, .failover, "after the failure of a primary, the others are no majority to replace it",
-                advice: "Run at least 3 primaries.", source: "Redis's cluster specification")
-        }
-        let least = spares.map(\.count).min() ?? 0
-        let replicas = "\(least) \(least == 1 ? "replica" : "replicas")"
-        return HealthFinding(
-            .ok, .failover,
-            mode == .single
-                ? "\(replicas) could be promoted by hand"
-                : "\(replicas) can take over from \(mode == .cluster ? "each" : "the") primary")
-    }
-
     /// Asks each primary whether it would take a write. `SETRANGE` without a text changes and creates nothing.
     private func writes(on primaries: [Sighting]) -> [HealthFinding] {
-        zip(primaries, ask([["SETRANGE", survey.absentKey, "0", ""]], of: primaries.map(\.node))).compactMap {
+        let probes = primaries.map { [["SETRANGE", absentKey(on: $0.member.name), "0", ""]] }
+        return zip(primaries, ask(each: probes, of: primaries.map(\.node))).compactMap {
             seen, outcome in
             let name = seen.member.name
             guard let answer = (try? outcome.get())?.answers[0] else {

@@ -15,6 +15,7 @@ extension RedisInspector {
         var guides = given.filter { !hasData($0) }
         for place in guides.indices { guides[place].member.role = .gateway }
         let up = guides.indices.filter { guides[$0].member.state == .up }
+        watchers = up.map { guides[$0] }
         holders = []
         func lacking(_ reason: String) -> [MemberGroup] {
             var primary = MemberLook(identity: "the primary")
@@ -74,10 +75,46 @@ extension RedisInspector {
         let primaries = holders.filter { $0.member.role == .leader }.map(\.node.endpoint.address)
         let hasSpare = holders.contains { $0.member.role == .follower && $0.member.trouble == nil }
         let outcomes = ask([["COMMAND", "INFO"] + Self.sentinelCommands], of: holders.map(\.node))
-        return SentinelReport.findings(on: sentinels, primaries: primaries, hasSpare: hasSpare)
+        let promotion = rights(
+            on: holders,
+            to: [
+                ["SLAVEOF", "NO", "ONE"], ["CONFIG", "REWRITE"], ["CLIENT", "KILL", "TYPE", "normal"], ["MULTI"],
+                ["EXEC"],
+            ])
+        let vote = rights(on: watchers, to: [["SENTINEL", "is-master-down-by-addr", "host", "0", "0", "*"]])
+        knowsRights = promotion != nil && vote != nil
+        let refusals = (promotion ?? []) + (vote ?? [])
+        return refusals + SentinelReport.findings(on: sentinels, primaries: primaries, hasSpare: hasSpare)
             + zip(holders, outcomes).compactMap {
                 Self.commands(of: $0.member.name, (try? $1.get())?.answers[0].elements ?? [])
             }
+    }
+
+    /// Tries commands as the Sentinels' users with `ACL DRYRUN`, which runs nothing; nil if the servers don't tell.
+    private func rights(on all: [Sighting], to commands: [[String]]) -> [HealthFinding]? {
+        // A long list of clients would hold a server up.
+        let quiet = all.filter { $0.number("connected_clients") ?? .infinity <= 1_000 }
+        let lines = ask([["CLIENT", "LIST"]], of: quiet.map(\.node)).flatMap {
+            ((try? $0.get())?.answers[0].text ?? "").split(separator: "\n")
+        }
+        let fields = lines.filter { $0.contains(" name=sentinel-") }.flatMap { $0.split(separator: " ") }
+        let users = fields.filter { $0.hasPrefix("user=") }.map { String($0.dropFirst(5)) }.uniqued().prefix(4)
+        let questions = users.flatMap { user in commands.map { ["ACL", "DRYRUN", user] + $0 } }
+        guard !questions.isEmpty else { return nil }
+        var findings: [HealthFinding] = []
+        var isTold = false
+        for (seen, outcome) in zip(all, ask(questions, of: all.map(\.node))) {
+            for (question, answer) in zip(questions, (try? outcome.get())?.answers ?? []) {
+                if case .error = answer { continue }
+                isTold = true
+                guard case .bulk = answer else { continue }
+                let found = "the Sentinels' user '\(question[2])' may not run \(question[3]) on \(seen.member.name)"
+                findings.append(
+                    HealthFinding(.failure, .failover, found, advice: "A failover needs it. Allow it with ACL SETUSER.")
+                )
+            }
+        }
+        return isTold ? findings : nil
     }
 
     private static func commands(of name: String, _ entries: [RESPValue]) -> HealthFinding? {

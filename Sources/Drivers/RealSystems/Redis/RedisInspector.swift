@@ -23,6 +23,8 @@ final class RedisInspector: Inspector, @unchecked Sendable {  // one thread at a
         func number(_ name: String) -> Double? { facts[name].flatMap { Double($0) }.flatMap { $0.isFinite ? $0 : nil } }
     }
 
+    typealias Outcome = Result<(nanoseconds: UInt64, answers: [RESPValue]), Failure>
+
     static let mostNodes = 128
 
     let rules = HealthRules(
@@ -37,19 +39,26 @@ final class RedisInspector: Inspector, @unchecked Sendable {  // one thread at a
     /// The answers of the last look: each Sentinel's, and each cluster node's to `CLUSTER NODES`.
     var sentinels: [SentinelReport] = []
     var listings: [(name: String, entries: [RedisClusterEntry])] = []
+    /// The Sentinels that have answered the last look.
+    var watchers: [Sighting] = []
+    var knowsRights = false
 
     init(_ servers: RedisNodes, _ survey: Survey) { (self.servers, self.survey) = (servers, survey) }
 
     var loadOptions: [String] { ["mode=\(mode.rawValue)"] }
 
     /// Times a `PING` on each server, and then sends it commands.
-    func ask(_ commands: [[String]], of nodes: [RedisNode]) -> [Result<
-        (nanoseconds: UInt64, answers: [RESPValue]), Failure
-    >] {
+    func ask(_ commands: [[String]], of nodes: [RedisNode]) -> [Outcome] {
+        ask(each: nodes.map { _ in commands }, of: nodes)
+    }
+
+    /// - Parameter all: the commands of each server.
+    func ask(each all: [[[String]]], of nodes: [RedisNode]) -> [Outcome] {
         // A Sentinel may have no login, so the first look makes none unless a server asks for it.
         let logsIn = wantsLogin
         return survey.ask(Array(nodes.indices)) { [self] place, _, call in
             let node = nodes[place]
+            let commands = all[place]
             let route = survey.control.kept("\(node.endpoint.address) \(logsIn)") {
                 servers.route($0, to: node, for: logsIn ? .guide : servers.purpose(ofAsking: node))
             }
@@ -94,7 +103,12 @@ final class RedisInspector: Inspector, @unchecked Sendable {  // one thread at a
         let given = sight(survey.all.map(servers.node))
         let up = given.filter { $0.member.state == .up }
         mode = up.lazy.compactMap { Redis.Mode(rawValue: $0.facts["mode"] ?? "") }.first ?? .single
-        if !up.isEmpty { wantsLogin = mode != .sentinel }
+        if !up.isEmpty, mode != .sentinel, !wantsLogin {
+            // The user's login may see less than the default user.
+            wantsLogin = true
+            if up.count == given.count { return look() }
+        }
+        if mode == .sentinel { wantsLogin = false }
         sentinels = []
         listings = []
         let groups = mode == .sentinel ? watched(by: given) : mode == .cluster ? shards(of: given) : [replicaSet(given)]
@@ -127,7 +141,8 @@ final class RedisInspector: Inspector, @unchecked Sendable {  // one thread at a
     }
 
     func unexamined(in look: ClusterLook) -> [String] {
-        (look.holders > 1 ? ["the values"] : []) + (mode == .sentinel ? ["the rights of the Sentinels' login"] : [])
+        (look.holders > 1 ? ["the values"] : [])
+            + (mode == .sentinel && !knowsRights ? ["the rights of the Sentinels' login"] : [])
     }
 
     /// Servers without Sentinel. A replica that isn't among them is known only from its primary.

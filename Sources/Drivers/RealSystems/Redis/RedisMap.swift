@@ -47,7 +47,7 @@ struct RedisMap: Sendable {
     private static let checksums = (0...UInt8.max).map { withUnsafeBytes(of: $0, CRC16.hash) }
 
     /// The same as `CRC16.hashOfKey`, a byte at a time.
-    private static func checksum(_ key: UnsafeRawBufferPointer) -> UInt16 {
+    static func checksum(_ key: UnsafeRawBufferPointer) -> UInt16 {
         let table = checksums
         var sum: UInt16 = 0
         for byte in key {

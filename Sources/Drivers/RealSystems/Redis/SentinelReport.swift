@@ -52,7 +52,8 @@ struct SentinelReport {
                     reached < needed ? .failure : .warning, .failover,
                     (reached < needed ? "there is no quorum: " : "") + count,
                     advice: reached < total
-                        ? "Bring the other Sentinels back." : "Run at least 3 Sentinels, with a quorum of most.",
+                        ? "Bring the other Sentinels back. If they are gone for good, run SENTINEL RESET on one at a time."
+                        : "Run at least 3 Sentinels, with a quorum of most.",
                     source: source))
         }
         if all.count < needed {
@@ -75,7 +76,9 @@ struct SentinelReport {
             return "can't use the primary, although that is up"
         }
         let usable = replicas?.filter { Self.isWatched($0) && $0["slave-priority"] != "0" }
-        if hasSpare, usable?.isEmpty == true { return "can't use any replica" }
+        // A replica can ask not to be listed.
+        let listsAll = view.facts["num-slaves"].flatMap { Int($0) } ?? 0 <= replicas?.count ?? 0
+        if hasSpare, listsAll, usable?.isEmpty == true { return "can't use any replica" }
         guard othersHaveQuorum, let needed, view.reached < needed else { return nil }
         return "has \(view.reached) of the \(needed) votes that it needs"
     }

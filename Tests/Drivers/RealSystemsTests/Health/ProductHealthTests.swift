@@ -82,4 +82,23 @@ struct ProductHealthTests {
             of: "b", facts(["max_connections|\(own)"]), beside: facts(["max_connections|100"]))
         #expect(findings.isEmpty == (own == 100))
     }
+
+    @Test(
+        "settings that would leave a promoted replica stuck are named",
+        arguments: [
+            ("min-slaves-to-write", "1", "too few replicas"), ("masterauth", "old", "lacks the password"),
+            ("masterauth", "new", nil),
+        ] as [(String, String, String?)])
+    func successor(setting: String, value: String, words: String?) {
+        let node = RedisNode(
+            server: 0, endpoint: Endpoint(address: SocketAddress(host: "127.0.0.1", port: 1), host: "a"))
+        var facts = ["min-slaves-max-lag": "10", "requirepass": "new", "masterauth": "new"]
+        facts[setting] = value
+        var shard = ["a", "b"].map {
+            RedisInspector.Sighting(node: node, member: MemberLook(identity: $0), facts: facts)
+        }
+        shard[0].member.role = .leader
+        let found = RedisInspector.successors(among: shard, replicas: 1).map(\.found).joined()
+        #expect(words.map { found.contains($0) } ?? found.isEmpty, "\(found)")
+    }
 }

@@ -112,6 +112,8 @@ struct PrimaryHealthServerTests {
                 "answers", "ok", "linearizable"
             )
             .expect("failover", "warning", "no replica")
+            try await own.shell("redis-cli -p \(ports[1]) client pause 600000 write")
+            try await Health.of("127.0.0.1:\(ports[0]) --read-only").expect("writes", "failure", "\(ports[1])")
             try await own.shell("redis-cli -p \(ports[2]) shutdown nosave")
             try await Health.of("127.0.0.1:\(ports[0])").expect("members", "failure", "\(ports[2]) is down")
         }

@@ -51,17 +51,19 @@ struct SickClusterServerTests {
         }
     }
 
-    @Test("Sentinels can't promote a server without CONFIG", .enabled(if: Tier.isAll))
+    @Test("Sentinels can't promote a server without CONFIG, or without the right", .enabled(if: Tier.isAll))
     func renamedCommand() async throws {
         try await OwnServers.with { own in
-            let primary = try await own.redis("--rename-command CONFIG hidden")
+            let primary = try await own.redis(
+                "--rename-command CONFIG hidden --user default on nopass '~*' '&*' +@all -slaveof")
             let port = try own.port()
             try await own.start(
                 """
                 printf '%s\\n' 'port \(port)' 'bind 127.0.0.1' 'sentinel monitor shop 127.0.0.1 \(primary) 1' >sentinel.conf
                 exec redis-server ./sentinel.conf --sentinel
                 """, until: "redis-cli -p \(port) ping")
-            try await Health.of("127.0.0.1:\(port) --read-only").expect("failover", "warning", "lacks CONFIG")
+            try await Health.of("127.0.0.1:\(port) --read-only").expect("failover", "warning", "lacks CONFIG").expect(
+                "failover", "failure", "may not run SLAVEOF")
         }
     }
 
