@@ -20,7 +20,9 @@ extension HealthFinding {
             ]
         }
         guard ["timed_out", "timed out", "no answer", "deadline exceeded"].contains(where: { text.contains($0) }) else {
-            return withoutLoad(text, advice: "The check needs room, and a login that may write under --key-prefix.")
+            guard text.contains("NOPERM") || text.lowercased().contains("permission") else { return withoutLoad(text) }
+            let advice = "Use a login that may write under --key-prefix."
+            return withoutLoad(text) + [HealthFinding(.unknown, .writes, "this login may not write", advice: advice)]
         }
         return [
             HealthFinding(

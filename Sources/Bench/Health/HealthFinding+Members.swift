@@ -12,7 +12,11 @@ extension HealthFinding {
             return history.findingsOnAgreement + first + [latency(in: history, rules)].compactMap(\.self)
         }
         let quorums = look.groups.filter { $0.scheme == .quorum && $0.isLed }.map(failover)
-        let others = [worst(of: quorums), elections(in: history), latency(in: history, rules), lag(in: history)]
+        let lacksPrimary = look.groups.contains { $0.scheme == .primary && $0.hasHiddenLeader }
+        let writes = lacksPrimary ? HealthFinding(.unknown, .writes, "the primary isn't under --connect") : nil
+        let others = [
+            writes, worst(of: quorums), elections(in: history), latency(in: history, rules), lag(in: history),
+        ]
         return history.findingsOnAgreement + first + others.compactMap(\.self)
     }
 

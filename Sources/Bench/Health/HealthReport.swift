@@ -55,7 +55,11 @@ package struct HealthReport: Sendable, Encodable {
         let kinds = findings.filter(\.counts).orderedGroups { [$0.level.rawValue, $0.advice] }.map(\.members)
         guard !kinds.isEmpty else { return HealthFinding.worst(of: findings).map { [$0] } ?? [] }
         return kinds.sorted { $0[0].level > $1[0].level }.map { same in
-            let texts = same.map(\.found).uniqued()
+            let alike = same.map(\.found).uniqued().orderedGroups { $0.drop { $0 != " " } }.map(\.members)
+            let texts = alike.map { all in
+                let names = all.dropFirst().map { String($0.prefix { $0 != " " }) }
+                return all[0] + (names.isEmpty ? "" : " (also \(HealthFinding.few(names)))")
+            }
             let shown = texts.prefix(3) + (texts.count > 3 ? ["likewise \(texts.count - 3) more"] : [])
             return HealthFinding(
                 same[0].level, same[0].subject, shown.joined(separator: "; "), advice: same[0].advice,
@@ -73,5 +77,9 @@ package struct HealthReport: Sendable, Encodable {
         findings = groups.map { $0[0] }
         furtherFindings = groups.flatMap { $0.dropFirst() }
         level = lines.filter(\.counts).map(\.level).max() ?? .ok
+        // A warning would say that the cluster serves.
+        if level == .warning, lines.contains(where: { $0.subject == .writes && $0.level == .unknown }) {
+            level = .unknown
+        }
     }
 }

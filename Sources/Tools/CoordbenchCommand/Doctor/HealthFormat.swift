@@ -47,7 +47,10 @@ extension HealthReport {
     private var tally: String {
         let counts = [HealthFinding.Level.failure, .warning, .unknown, .accepted].compactMap { level -> String? in
             let count = lines.count { $0.level == level }
-            return count == 0 ? nil : "\(count) \(level.rawValue)\(count > 1 && level > .unknown ? "s" : "")"
+            guard count > 0 else { return nil }
+            guard level > .unknown else { return "\(count) \(level.rawValue)" }
+            let subjects = lines.filter { $0.level == level }.map(\.subject.rawValue).uniqued().joined(separator: ", ")
+            return "\(count) \(level.rawValue)\(count > 1 ? "s" : "") (\(subjects))"
         }
         let opening: [HealthFinding.Level: String] = [
             .ok: counts.isEmpty ? "healthy" : "no trouble seen", .unknown: "its health isn't known",
@@ -80,7 +83,8 @@ extension HealthReport {
         let state = [.warning: "WARNING", .failure: "CRITICAL", .unknown: "UNKNOWN"][level] ?? "OK"
         let reasons = lines.filter { $0.level >= max(.unknown, min(level, .warning)) && level != .ok }
             .sorted { $0.level > $1.level }.map { "\($0.subject.rawValue): \($0.found)" }
-        let words = "\(product): \(reasons.isEmpty ? tally : reasons.joined(separator: " / "))"
+        let calm = "\(tally) / not examined: \(notExamined.joined(separator: ", "))"
+        let words = "\(product): \(reasons.isEmpty ? calm : reasons.joined(separator: " / "))"
         let times = [
             ("slowest_read", members.compactMap(\.readNanoseconds)),
             ("longest_lag", members.filter { $0.role != "leader" }.compactMap(\.lagNanoseconds)),

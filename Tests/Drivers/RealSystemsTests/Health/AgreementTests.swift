@@ -84,6 +84,7 @@ struct AgreementTests {
     @Test("a doubt about writes makes the state unknown, unless the load has written")
     func writes() {
         let doubt = [HealthFinding(.unknown, .writes, "hidden")]
+        #expect(report(on: calm, last: doubt + [HealthFinding(.warning, .sync, "off")]).level == .unknown)
         #expect(report(on: calm, last: doubt).level == .unknown)
         #expect(report(on: calm, last: doubt, load: [HealthFinding(.ok, .writes, "fast")]).level == .ok)
     }
