@@ -5,7 +5,10 @@ extension HealthFinding {
     /// - Parameter addresses: the number of addresses under `--connect`.
     static func all(in history: MemberHistory, _ rules: HealthRules, addresses: Int) -> [HealthFinding] {
         let look = history.last
-        let first = [members(of: look, addresses: addresses)] + certificates(look.certificateEnds, at: .now())
+        let areAccepted = !look.members.contains { $0.given != nil && $0.isHidden }
+        let first =
+            [members(of: look, addresses: addresses)]
+            + certificates(look.certificateEnds, at: .now(), areAccepted: areAccepted)
         guard look.isReached else { return first }
         // Without one leader and one list, the other findings would blame sound members.
         guard history.disagreements.isEmpty else {

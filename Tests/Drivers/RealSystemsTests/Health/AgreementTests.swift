@@ -92,7 +92,9 @@ struct AgreementTests {
     @Test("a certificate warns in its last 14 days, and fails afterwards")
     func certificates() {
         let day = { (number: Int64) in WallTime(millisecondsSince1970: number * 86_400_000) }
-        let findings = HealthFinding.certificates(["a": day(0), "b": day(14), "c": day(15)], at: day(1))
+        let findings = HealthFinding.certificates(
+            ["a": day(0), "b": day(14), "c": day(15)], at: day(1), areAccepted: false)
+        #expect(HealthFinding.certificates(["a": day(0)], at: day(1), areAccepted: true).map(\.level) == [.warning])
         #expect(findings.map(\.level) == [.failure, .warning, .ok])
         #expect(findings[1].found.hasSuffix("b ends on 1970-01-15 at 00:00 UTC"))
     }
