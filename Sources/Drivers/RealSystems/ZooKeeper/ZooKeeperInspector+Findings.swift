@@ -32,6 +32,8 @@ extension ZooKeeperInspector {
     /// After `sync`, a server has all that its leader had. A session that waits for it can't be used for looks.
     private func strangers(in look: ClusterLook) -> [HealthFinding] {
         guard let leader = look.groups[0].leaders.first, let position = leader.position else { return [] }
+        // Only the leader has the first position of an epoch.
+        guard UInt32(truncatingIfNeeded: position) != 0 else { return [] }
         let outcomes: [Result<UInt64, Failure>] = survey.ask(behind.map(\.server)) { [servers] server, seat, call in
             servers.route(seat, to: [server]).use(call) { connection in
                 connection.request(.sync, { $0.write(Bytes("/")) }, call, read: { _ in }) { _ in
@@ -43,7 +45,7 @@ extension ZooKeeperInspector {
             let found = "\(member.name) follows another leader than \(leader.name)"
             return HealthFinding(
                 .failure, .members, found, advice: "Check its address, and the servers in its zoo.cfg."
-            ).ifLasting(found)
+            )
         }
     }
 

@@ -86,7 +86,7 @@ final class ZooKeeperInspector: Inspector, @unchecked Sendable {  // one thread 
                 if listing?.isEmpty == false { asked[server].identity = "server.\(session >> 56)" }
                 views.append(
                     Self.view(
-                        of: asked[server], facts, session: session, configuration: listing, checksDigests: showsDigests)
+                        of: asked[server], facts, session: session, configuration: listing)
                 )
                 var namesake = MemberView(of: asked[server].name, scope: asked[server].identity)
                 namesake.claims[.cluster] =
@@ -110,8 +110,7 @@ final class ZooKeeperInspector: Inspector, @unchecked Sendable {  // one thread 
 
     /// - Parameter facts: the answer to `srvr`.
     static func view(
-        of member: MemberLook, _ facts: [String: String], session: UInt64?, configuration: String?,
-        checksDigests: Bool = false
+        of member: MemberLook, _ facts: [String: String], session: UInt64?, configuration: String?
     )
         -> MemberView
     {
@@ -126,14 +125,15 @@ final class ZooKeeperInspector: Inspector, @unchecked Sendable {  // one thread 
             return voters.isEmpty ? "no ensemble" : voters.joined(separator: ", ")
         }
         if let count = facts["Node count"], let position = facts["Zxid"] {
-            view.digests = [MemberView.Digest("number of nodes", count, at: position, coversValues: checksDigests)]
+            view.digests = [MemberView.Digest("number of nodes", count, at: position)]
         }
         return view
     }
 
     func unexamined(in look: ClusterLook) -> [String] {
         guard look.holders > 1 else { return [] }
-        return (showsDigests ? [] : ["the values (mntr shows their digests)"]) + ["the ports for elections"]
+        // A server whose digests are switched off shows no mismatch either.
+        return [showsDigests ? "whether digests are on" : "the digests in mntr", "the ports for elections"]
     }
 
     private func group(_ asked: [MemberLook], modes: [String?], _ configuration: String?, epoch: UInt64?) -> MemberGroup
