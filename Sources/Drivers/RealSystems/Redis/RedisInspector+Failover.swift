@@ -50,8 +50,8 @@ extension RedisInspector {
                 guard other.facts["requirepass"] != nil, other.facts["masterauth"] != password else { continue }
                 findings.append(
                     HealthFinding(
-                        .warning, .failover, "\(other.member.name) lacks the password to follow a new primary",
-                        advice: "Set its masterauth to the others' requirepass."))
+                        .warning, .failover, "\(other.member.name) may lack the password to follow a new primary",
+                        advice: "Its masterauth isn't the others' requirepass. Check that they accept it."))
             }
         }
         return findings

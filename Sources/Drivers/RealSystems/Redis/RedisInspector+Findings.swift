@@ -172,7 +172,8 @@ extension RedisInspector {
             guard let answer = (try? outcome.get())?.answers[0] else {
                 return HealthFinding(
                     .failure, .writes, "\(name) gives a write no answer",
-                    advice: "Look for a CLIENT PAUSE or a FAILOVER that hasn't ended.")
+                    advice: "Look for a CLIENT PAUSE or a FAILOVER that hasn't ended."
+                ).ifLasting("pause \(name)")
             }
             guard case .error(let line) = answer else { return nil }
             let code = line.text.prefix { $0 != " " }
@@ -180,6 +181,12 @@ extension RedisInspector {
                 return HealthFinding(
                     .failure, .writes, "\(name) refuses writes with \(code)",
                     advice: "Check its disk, its memory and its replicas.")
+            }
+            if let blocked = seen.number("blocked_clients"), blocked > 0 {
+                return HealthFinding(
+                    .unknown, .writes, "clients wait on \(name), it has taken no write, and this login can't try one",
+                    advice: "Allow it SETRANGE under --key-prefix."
+                ).ifLasting("\(name) \(seen.facts["rdb_changes_since_last_save"] ?? "")")
             }
             // The key is another shard's, or the login may not write. The other findings then cover the usual causes.
             let showsCauses =

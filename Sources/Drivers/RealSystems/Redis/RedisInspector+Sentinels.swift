@@ -108,7 +108,7 @@ extension RedisInspector {
                 if case .error = answer { continue }
                 isTold = true
                 guard case .bulk = answer else { continue }
-                let found = "the Sentinels' user '\(question[2])' may not run \(question[3]) on \(seen.member.name)"
+                let found = "\(seen.member.name) forbids \(question[3]) to the Sentinels' user '\(question[2])'"
                 findings.append(
                     HealthFinding(.failure, .failover, found, advice: "A failover needs it. Allow it with ACL SETUSER.")
                 )

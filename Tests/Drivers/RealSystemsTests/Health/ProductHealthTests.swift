@@ -86,7 +86,7 @@ struct ProductHealthTests {
     @Test(
         "settings that would leave a promoted replica stuck are named",
         arguments: [
-            ("min-slaves-to-write", "1", "too few replicas"), ("masterauth", "old", "lacks the password"),
+            ("min-slaves-to-write", "1", "too few replicas"), ("masterauth", "old", "lack the password"),
             ("masterauth", "new", nil),
         ] as [(String, String, String?)])
     func successor(setting: String, value: String, words: String?) {

@@ -63,7 +63,7 @@ struct SickClusterServerTests {
                 exec redis-server ./sentinel.conf --sentinel
                 """, until: "redis-cli -p \(port) ping")
             try await Health.of("127.0.0.1:\(port) --read-only").expect("failover", "warning", "lacks CONFIG").expect(
-                "failover", "failure", "may not run SLAVEOF")
+                "failover", "failure", "forbids SLAVEOF")
         }
     }
 
