@@ -15,9 +15,9 @@ struct EtcdHashing {
     var takesCurrentRevision = false
     private var attempts: [UInt64] = []
 
-    /// Counts an attempt if one is due: up to six, a second apart, and in the first 12 s.
+    /// Counts an attempt if one is due: up to six in the first 12 s. After the first two, they are a second apart.
     mutating func begin(at now: UInt64) -> Bool {
-        guard !isDone, attempts.count < 6, now >= (attempts.last ?? 0) + .seconds(1),
+        guard !isDone, attempts.count < 6, attempts.count < 2 || now >= (attempts.last ?? 0) + .seconds(1),
             now < (attempts.first ?? now) + .seconds(12)
         else { return false }
         attempts.append(now)
@@ -89,7 +89,7 @@ extension EtcdInspector {
         if isComparable { hashing.hasCompared = true }
         if isComparable, Set(results).count == 1 { hashing.isDone = true }
         if !isComparable { hashing.takesCurrentRevision.toggle() }
-        return digests
+        return digests.isEmpty ? hashes() : digests
     }
 
     private func hash(on server: Int, at revision: UInt64, until end: UInt64) -> Result<ProtobufMessage, Failure> {
