@@ -13,6 +13,8 @@ final class Survey: Sendable {
     let absentKey: String
     /// The first questions include the handshakes and the logins.
     private let limit = Guarded(UInt64.seconds(4))
+    /// From this time on, questions get less time, so that servers that hang can't stretch a check beyond 30 s.
+    private let lateTime = MonotonicClock.now() + .seconds(21)
     private let certificateEnds = Guarded<[String: WallTime]>([:])
 
     init(of endpoints: [Endpoint], _ request: DeploymentRequest) throws {
@@ -41,7 +43,8 @@ final class Survey: Sendable {
         _ servers: [Int], _ body: @escaping @Sendable (_ server: Int, Seat, Call<Value>) -> Void
     ) -> [Result<Value, Failure>] {
         defer { limit.set(.seconds(2)) }
-        return servers.isEmpty ? [] : control.askEach(servers, within: limit.value, body)
+        let time = MonotonicClock.now() < lateTime ? limit.value : .milliseconds(500)
+        return servers.isEmpty ? [] : control.askEach(servers, within: time, body)
     }
 
     /// The member at an address under `--connect`, before it has said who it is.
