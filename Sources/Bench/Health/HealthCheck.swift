@@ -80,7 +80,10 @@ package struct HealthCheck {
             else { break }
             look()
         }
-        let all = history.conclusion(first: first, last: findings(in: history), load: load?.findings ?? [])
+        var all = history.conclusion(first: first, last: findings(in: history), load: load?.findings ?? [])
+        if hashes, history.last.holders > 1, !all.contains(where: { $0.subject == .data && $0.level != .unknown }) {
+            all.append(HealthFinding(.unknown, .members, "their hashes couldn't all be compared"))
+        }
         return HealthReport(
             product: history.last.version ?? inspector.rules.product, addresses: trial.connect, history: history,
             findings: all, notExamined: unexamined(in: history, writes: writes))

@@ -1,3 +1,4 @@
+import LoopbackRuntime
 import ByteCoding
 import Deployments
 import Foundation
@@ -42,6 +43,8 @@ final class ConsulInspector: Inspector, @unchecked Sendable {  // one thread at 
     private var agents: [ConsulAgent] = []
     /// The agent that knew the latest leader in the last look.
     private var guide: Int?
+    /// Nil unless the user has asked for hashes.
+    private var hashing: HashAttempts?
     /// The servers as an agent has last listed them.
     private var listing: (peers: [String], autopilot: [Autopilot.Server]) = ([], [])
 
@@ -84,7 +87,7 @@ final class ConsulInspector: Inspector, @unchecked Sendable {  // one thread at 
         }
     }
 
-    private func view(of server: Int, in answer: Answer) -> MemberView {
+    private func view(of server: Int, in answer: Answer, hash: UInt32?) -> MemberView {
         var view = MemberView(of: (answer.agent.map { "\($0.name) at " } ?? "") + servers.endpoints[server].text)
         view.claims[.cluster] = answer.agent?.datacenter
         if !answer.leader.isEmpty { view.claims[.leader] = answer.leader }
@@ -94,12 +97,41 @@ final class ConsulInspector: Inspector, @unchecked Sendable {  // one thread at 
         {
             view.digests = [MemberView.Digest("index of the last write", "\(index)", at: applied)]
         }
+        if let hash {
+            view.digests.append(MemberView.Digest("hash", "\(hash)", at: "", isExact: true, coversValues: true))
+        }
         return view
+    }
+
+    func allowFullHash() { hashing = HashAttempts() }
+
+    /// Reads all keys twice from each server, if that is due.
+    private func hashes(of servers: [Int]) -> [Int: UInt32] {
+        guard servers.count > 1, hashing?.begin(at: MonotonicClock.now()) == true else { return [:] }
+        var rounds: [[ConsulListing]] = []
+        for _ in 0..<2 {
+            let outcomes: [Result<HTTPResponse, Failure>] = survey.ask(servers) { [self] server, _, call in
+                get("/v1/kv/?recurse&stale", from: server, call, then: call.answer)
+            }
+            let listings = outcomes.compactMap { try? ConsulListing($0.get()) }
+            guard listings.count == servers.count else {
+                hashing?.isDone = true
+                return [:]
+            }
+            rounds.append(listings)
+            // A follower learns of a commit with the leader's next message.
+            Pause.milliseconds(200)
+        }
+        let hashes = ConsulListing.hashes(before: rounds[0], after: rounds[1]) ?? []
+        if Set(hashes).count == 1 { hashing?.isDone = true }
+        return Dictionary(uniqueKeysWithValues: zip(servers, hashes))
     }
 
     func unexamined(in look: ClusterLook) -> [String] {
         guard look.holders > 1 else { return [] }
-        return ["the values", "the links between followers"] + (listing.autopilot.isEmpty ? ["autopilot's view"] : [])
+        let values =
+            hashing == nil ? "the values (--hash compares them)" : "keys that change, or that the token can't read"
+        return [values, "the links between followers"] + (listing.autopilot.isEmpty ? ["autopilot's view"] : [])
     }
 
     private func refreshListing(from server: Int, hasLeader: Bool) {
@@ -150,7 +182,10 @@ final class ConsulInspector: Inspector, @unchecked Sendable {  // one thread at 
         var group = MemberGroup(.quorum, asked: asked, listed: peers.map { listed($0, leader: leader) })
         (group.isListed, group.election) = (!peers.isEmpty, guide.flatMap { term(answers[$0]) })
         group.hasHiddenLeader = leader != nil && peers.isEmpty && group.leaders.isEmpty
-        let views = answers.enumerated().compactMap { server, answer in answer.map { view(of: server, in: $0) } }
+        let hashes = hashes(of: answers.indices.filter { answers[$0]?.agent?.peer != nil })
+        let views = answers.enumerated().compactMap { server, answer in
+            answer.map { view(of: server, in: $0, hash: hashes[server]) }
+        }
         return survey.look(version: agents.first.map { "consul \($0.version)" }, groups: [group], views: views)
     }
 

@@ -8,21 +8,10 @@ import Records
 struct EtcdHashing {
     /// The largest store that is hashed, in bytes. The usual one takes tens of milliseconds.
     var mostBytes: UInt64 = 32 << 20
-    /// Whether all members have given the same hash, or one can give none.
-    var isDone = false
     var hasCompared = false
     /// A revision that has been compacted can be hashed only as the current one.
     var takesCurrentRevision = false
-    private var attempts: [UInt64] = []
-
-    /// Counts an attempt if one is due: up to six in the first 12 s. After the first two, they are a second apart.
-    mutating func begin(at now: UInt64) -> Bool {
-        guard !isDone, attempts.count < 6, attempts.count < 2 || now >= (attempts.last ?? 0) + .seconds(1),
-            now < (attempts.first ?? now) + .seconds(12)
-        else { return false }
-        attempts.append(now)
-        return true
-    }
+    var attempts = HashAttempts()
 }
 
 extension EtcdInspector {
@@ -65,17 +54,19 @@ extension EtcdInspector {
     private func hashes() -> [Int: MemberView.Digest] {
         let voters = answers.indices.filter { answers[$0]?.view.status?.number(10) == 0 }
         let shared = voters.compactMap { answers[$0]?.view.status?.message(1)?.number(3) }.min()
-        guard voters.count > 1, let shared, !isTooLarge, hashing.begin(at: MonotonicClock.now()) else { return [:] }
+        guard voters.count > 1, let shared, !isTooLarge, hashing.attempts.begin(at: MonotonicClock.now()) else {
+            return [:]
+        }
         let revision = hashing.takesCurrentRevision ? 0 : shared
         let end = MonotonicClock.now() + .seconds(8)
         var digests: [Int: MemberView.Digest] = [:]
         var results: [[String]] = []
         // One at a time, so that the others go on committing.
-        for server in voters where !hashing.isDone {
+        for server in voters where !hashing.attempts.isDone {
             let outcome = hash(on: server, at: revision, until: end)
             // A member that is still hashing must not get more of that work.
             if case .failure(let failure) = outcome, [.timedOut, .rejected].contains(failure.error) {
-                hashing.isDone = true
+                hashing.attempts.isDone = true
             }
             guard let response = try? outcome.get() else { continue }
             // The hash depends on the last compaction, and on the version.
@@ -87,7 +78,7 @@ extension EtcdInspector {
         }
         let isComparable = results.count == voters.count && Set(results.map { $0[0] }).count == 1
         if isComparable { hashing.hasCompared = true }
-        if isComparable, Set(results).count == 1 { hashing.isDone = true }
+        if isComparable, Set(results).count == 1 { hashing.attempts.isDone = true }
         if !isComparable { hashing.takesCurrentRevision.toggle() }
         return digests.isEmpty ? hashes() : digests
     }

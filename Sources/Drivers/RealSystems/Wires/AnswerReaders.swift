@@ -12,6 +12,7 @@ package enum AnswerReaders {
         guard let (response, bytes) = try? HTTPResponse.parse(input) else { return false }
         precondition(response.body.count <= bytes && bytes <= input.count, "a response lies within its input")
         _ = ConsulClient.failure(response)
+        _ = ConsulListing(response).map { ConsulListing.hashes(before: [$0], after: [$0]) }
         return true
     }
 

@@ -34,7 +34,7 @@ struct DoctorCommand: ParsableCommand {
     @Flag(help: "Write nothing to the cluster. Its writes and its answers aren't checked then.")
     var readOnly = false
 
-    @Flag(help: "Compare hashes of etcd's data even beyond 32 MiB. Writes may wait while a member reads it all.")
+    @Flag(help: "Compare all data of Consul, or of an etcd beyond 32 MiB. That can slow the members.")
     var hash = false
 
     @Option(

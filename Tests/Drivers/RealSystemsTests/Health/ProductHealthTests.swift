@@ -1,3 +1,4 @@
+import ByteCoding
 import LoopbackRuntime
 import Testing
 
@@ -100,5 +101,23 @@ struct ProductHealthTests {
         shard[0].member.role = .leader
         let found = RedisInspector.successors(among: shard, replicas: 1).map(\.found).joined()
         #expect(words.map { found.contains($0) } ?? found.isEmpty, "\(found)")
+    }
+
+    @Test("Consul's copies are compared without the keys that are written meanwhile")
+    func listings() throws {
+        func listing(_ index: UInt64, _ keys: [String: Int]) throws -> ConsulListing {
+            var response = HTTPResponse()
+            response.status = 200
+            response.index = index
+            response.body = Bytes(
+                "[" + keys.map { #"{"Key":"\#($0)","ModifyIndex":\#($1)}"# }.joined(separator: ",") + "]")
+            return try #require(ConsulListing(response))
+        }
+        let early = try listing(2, ["kept": 1, "deleted": 2])
+        let late = try listing(4, ["kept": 1, "new": 4])
+        let lossy = try listing(4, ["new": 4])
+        #expect(ConsulListing.hashes(before: [early, late], after: [late, late]).map { Set($0).count } == 1)
+        #expect(ConsulListing.hashes(before: [early, lossy], after: [late, lossy]).map { Set($0).count } == 2)
+        #expect(ConsulListing.hashes(before: [early, late], after: [early, late]) == nil)
     }
 }
