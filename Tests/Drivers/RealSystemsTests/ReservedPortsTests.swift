@@ -1,3 +1,4 @@
+import LoopbackRuntime
 import Testing
 
 @testable import RealSystems
@@ -17,5 +18,11 @@ struct ReservedPortsTests {
     @Test("an address of another host is an error")
     func foreignAddress() {
         #expect(throws: (any Error).self) { try ReservedPorts(at: ["192.0.2.1"], each: 1) }
+    }
+
+    @Test("coordbench's own nodes and relays listen on none of these ports")
+    func apart() throws {
+        let chosen = try (0..<100).map { _ in try Socket.freeAddress().port }
+        #expect(!chosen.contains(where: ReservedPorts.range.contains))
     }
 }

@@ -8,7 +8,8 @@ import LoopbackRuntime
 /// default, and runs claim them from each other by the names of abstract sockets.
 final class ReservedPorts: Sendable {
     /// Ports that are 10,000 higher, as a Redis Cluster derives them, are still below those of Linux.
-    private static let range: Range<UInt16> = 18_000..<21_000
+    /// `Socket.listen` heeds no claim, so the range must end below the ports that it chooses.
+    static let range: Range<UInt16> = 12_000..<15_000
 
     /// The ports of each member.
     let all: [[UInt16]]
