@@ -15,6 +15,8 @@ public struct BankJudge: HistoryJudge {
     /// The verdict on a dropped audit that was wrong.
     private var wrongAudit: Verdict?
     private var isOpened = false
+    /// When all accounts were known to be open.
+    private var openedAt: UInt64?
     /// How many opening balances remain to be read from servers that others have used.
     private var unread: Int
     /// The money in accounts that the load doesn't use; nil until an audit has shown it.
@@ -26,6 +28,9 @@ public struct BankJudge: HistoryJudge {
     /// The partial transfers that audits have seen, if the isolation level allows them.
     private var halfDone: HalfDoneTransfers
     private var funds: FundsEvidence
+    /// It has checked the first `settledTransfers` of ``transfers``, and all that were dropped.
+    private var refusals: RefusalEvidence
+    private var settledTransfers = 0
     /// The evidence from the audits that were settled, of which ``audits`` still holds the first `settledAudits`.
     private var isolation: IsolationEvidence
     private var settledAudits = 0
@@ -43,6 +48,7 @@ public struct BankJudge: HistoryJudge {
         let total = Int64(accounts) * BankSource.openingBalance
         halfDone = HalfDoneTransfers(total: total)
         funds = FundsEvidence(total: total)
+        refusals = RefusalEvidence(opening: balances, promise: promise)
         isolation = IsolationEvidence(total: total)
         hasTransfers = [BankOperationKind.transfer, .local, .payout].contains { options.mix.kinds.contains($0.name) }
     }
@@ -57,6 +63,7 @@ public struct BankJudge: HistoryJudge {
         client: Int, user: Int, note operation: BankOperation, completion: Completion<BankResult>, sent: UInt64,
         received: UInt64
     ) {
+        if !isBeforeLoad { refusals.note(completion, sent: sent, received: received) }
         switch (operation, completion) {
         case (.transfer(let id, let from, let to, let count, let amount), _):
             let outcome = Self.outcome(completion)
@@ -68,6 +75,9 @@ public struct BankJudge: HistoryJudge {
                 client: UInt16(truncatingIfNeeded: user), invokedNanoseconds: sent,
                 returnedNanoseconds: outcome == .indeterminate ? .max : received)
             funds.record(transfer, completion)
+            if case .answered(.aborted(let reason)) = completion, let openedAt, sent >= openedAt {
+                refusals.record(transfer, abortedFor: reason)
+            }
             transfers.append(transfer)
         case (.balances(let first, _), .answered(.values(let values))) where unread > 0 && isBeforeLoad:
             others += 1
@@ -91,9 +101,10 @@ public struct BankJudge: HistoryJudge {
         case (.balances, .answered(.aborted(.parked))):
             others += 1
             isParked = true
-        case (.open, .answered(.committed)):
+        case (.open(_, let count, _), .answered(.committed)):
             others += 1
             isOpened = true
+            if count >= accounts { openedAt = openedAt ?? received }
         default: others += 1
         }
     }
@@ -112,6 +123,7 @@ public struct BankJudge: HistoryJudge {
         let total = balances.reduce(0, &+)
         halfDone = HalfDoneTransfers(total: total)
         funds = FundsEvidence(total: total)
+        refusals = RefusalEvidence(opening: balances, promise: promise)
         isolation = IsolationEvidence(total: total)
     }
 
@@ -139,6 +151,7 @@ public struct BankJudge: HistoryJudge {
         if promise.isolation.hidesHalfDone {
             isolation.add(history.audits.dropFirst(settledAudits), among: history.transfers)
         }
+        refusals.check(among: history.transfers.dropFirst(settledTransfers))
         // Keep one transfer and one audit, so that the history doesn't look empty.
         let witness = history.transfers.lastIndex { $0.outcome == .committed }
         var kept: [TransferRecord] = []
@@ -154,13 +167,14 @@ public struct BankJudge: HistoryJudge {
             transfer.forEachChange { balances[$0] &+= $1 }
         }
         transfers = RunList(kept)
+        settledTransfers = kept.count
         dropped.audits += max(0, audits.count - 1)
         audits = RunList(history.audits.suffix(1))
         settledAudits = audits.count
     }
 
     /// The verdicts on `atomic` and, if the isolation level hides partial transfers, on `money-conserved`. Those on
-    /// `isolated` and `no-overdraft` follow if the run has tested them.
+    /// `isolated` and `no-overdraft` follow if the run has tested them, and one on `true-refusals` if it objects.
     public func verdicts(budgetNanoseconds: UInt64) -> [JudgedProperty] {
         let final = self.final.compactMap { $0 }
         var atomic = BankHistory(
@@ -178,12 +192,14 @@ public struct BankJudge: HistoryJudge {
         if atomicVerdict.isUnknown, !hasTransfers {
             atomicVerdict = .unknown(reason: "the load has no transfer that can commit; add transfer to --mix")
         }
-        let overdraft = isReady ? funds.verdict(final: self.final).map { [$0] } ?? [] : []
+        var refusals = refusals
+        refusals.check(among: atomic.transfers.dropFirst(settledTransfers))
+        let ofFunds = isReady ? [funds.verdict(final: self.final), refusals.verdict].compactMap { $0 } : []
         let atomicity = JudgedProperty(
             property: promise.atomicity.rawValue, verdict: atomicVerdict,
             basis: "\(dropped.transfers + transfers.count) transfers on \(accounts) accounts, \(committed) committed, "
                 + "\(indeterminate) without an answer; \(final.count) final balances")
-        guard promise.isolation.hidesHalfDone else { return [atomicity] + overdraft }
+        guard promise.isolation.hidesHalfDone else { return [atomicity] + ofFunds }
         atomic.finalBalances = nil
         atomic.audits = audits.all
         let conserved =
@@ -193,7 +209,7 @@ public struct BankJudge: HistoryJudge {
             basis: "\(dropped.audits + audits.count) audits of \(accounts) accounts")
         var isolation = isolation
         if isReady { isolation.add(atomic.audits.dropFirst(settledAudits), among: atomic.transfers) }
-        return [atomicity, conservation] + (isReady ? isolation.verdict.map { [$0] } ?? [] : []) + overdraft
+        return [atomicity, conservation] + (isReady ? isolation.verdict.map { [$0] } ?? [] : []) + ofFunds
     }
 
     /// Statistics on the partial transfers that audits have seen; empty if the isolation level hides them.

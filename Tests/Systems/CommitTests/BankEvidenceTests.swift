@@ -81,7 +81,7 @@ struct BankEvidenceTests {
         let verdicts = idle.end([1_000, 1_000])
         #expect(verdicts.allSatisfy(\.verdict.isUnknown) && verdicts[0].verdict.reason?.contains("--mix") == true)
         var aborting = try History()
-        aborting.pay(5, .aborted(.insufficientFunds))
+        aborting.pay(5, .aborted(.lockConflict))
         aborting.pay(BankRequest.amountLimit, .aborted(.insufficientFunds))
         aborting.record(.audit, .values([2_000]), 15...30)
         let aborted = aborting.end([1_000, 1_000])

@@ -21,6 +21,10 @@ extension SystemNotes {
             transfer committed.
             """,
             """
+            `true-refusals` appears only if a transfer was refused for an account or for funds that were there. It is \
+            `unknown` if money that arrived late could explain that.
+            """,
+            """
             If over 20 unanswered transfers are connected by their accounts, the verdict is `unknown`. More accounts \
             help.
             """,

@@ -16,6 +16,8 @@ FREE = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', K
 def transfer(request):
     if accounts[request["from"]] < request["amount"] and way != "overdraft":
         return REFUSED
+    if way == "stingy" and request["msg_id"] % 50 == 49:
+        return REFUSED
     accounts[request["from"]] -= request["amount"]
     if way == "half-done" and request["amount"] < 10:
         return {"type": "error", "code": 30}

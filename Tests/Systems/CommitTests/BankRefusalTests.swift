@@ -1,0 +1,71 @@
+import ProtocolKit
+import Testing
+import Workload
+
+@testable import Banking
+
+@Suite("The reasons that a bank gives for its refusals")
+struct BankRefusalTests {
+    private struct History {
+        var judge: BankJudge
+        private var id = UInt64(0)
+
+        init() throws {
+            judge = BankJudge(
+                options: WorkloadOptions(mix: try OperationMix(parsing: "transfer"), keyCount: 2),
+                promise: TransactionPromise(atomicity: .compensated, isolation: .readUncommitted))
+            judge.record(
+                client: 0, user: 0, note: .open(first: 0, count: 2, balance: 1_000), completion: .answered(.committed),
+                sent: 0, received: 1)
+        }
+
+        mutating func pay(_ hundreds: Int, from: UInt32 = 0, _ completion: Completion<BankResult>, at second: UInt64) {
+            for _ in 0..<hundreds {
+                id += 1
+                judge.record(
+                    client: 0, user: 0, note: .transfer(id: id, from: from, to: 1 - from, amount: 100),
+                    completion: completion,
+                    sent: .seconds(second) + id, received: .seconds(second) + 1_000)
+            }
+        }
+
+        var verdict: String? {
+            judge.verdicts(budgetNanoseconds: .seconds(60)).first { $0.property == "true-refusals" }?.verdict.word
+        }
+    }
+
+    private let refused = Completion<BankResult>.answered(.aborted(.insufficientFunds))
+
+    @Test("only a reason that can't be true is a violation", arguments: AbortReason.allCases)
+    func reasons(reason: AbortReason) throws {
+        var history = try History()
+        history.pay(1, .answered(.aborted(reason)), at: 1)
+        #expect(history.verdict == ([.insufficientFunds, .noSuchAccount].contains(reason) ? "violated" : nil))
+    }
+
+    @Test("any transfer that began before the refusal ended may have taken the money", arguments: [UInt64(1), 2])
+    func concurrent(second: UInt64) throws {
+        for other: Completion<BankResult> in [
+            .answered(.committed), .answered(.aborted(.lockConflict)), .indeterminate(.timedOut),
+        ] {
+            var history = try History()
+            history.pay(1, refused, at: 1)
+            history.pay(10, other, at: second)
+            #expect(history.verdict == (second == 1 ? nil : "violated"))
+        }
+    }
+
+    @Test("money may arrive late, and much later near a failure", arguments: [false, true])
+    func lateMoney(settles: Bool) throws {
+        for (second, fails, expected) in [(UInt64(4), false, nil), (20, false, "unknown"), (20, true, nil)] {
+            var history = try History()
+            history.pay(10, .answered(.committed), at: 1)
+            history.pay(2, from: 1, .answered(.committed), at: 2)
+            if settles { history.judge.settle(budgetNanoseconds: .seconds(60)) }
+            if fails { history.pay(1, from: 1, .indeterminate(.timedOut), at: 17) }
+            history.pay(1, refused, at: second)
+            if settles { history.judge.settle(budgetNanoseconds: .seconds(60)) }
+            #expect(history.verdict == expected)
+        }
+    }
+}
