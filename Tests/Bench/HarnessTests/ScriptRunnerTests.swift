@@ -82,4 +82,21 @@ struct ScriptRunnerTests {
         let result = try run(count: 1_000) { _, place, _ in place == 7 }
         #expect(result.failure?.place == 7 && result.answered.count == 999)
     }
+
+    @Test("a script sends fewer operations at once while they time out")
+    func timeouts() {
+        var sent: [(place: Int, id: OperationID)] = []
+        var answered: [Int] = []
+        let runner = ScriptRunner(
+            timeoutNanoseconds: .seconds(600), setAlarm: { _, _ in }, send: { place, id, _ in sent.append((place, id)) }
+        )
+        runner.run(count: 200, mustSucceed: true) { #expect($0 == nil) }
+        while !sent.isEmpty {
+            let isLate = sent.count > 4
+            let (place, id) = sent.removeFirst()
+            if !isLate { answered.append(place) }
+            runner.ended(id, isLate ? .indeterminate(.timedOut) : .answered, at: 0) { _, _ in }
+        }
+        #expect(answered.sorted() == Array(0..<200))
+    }
 }

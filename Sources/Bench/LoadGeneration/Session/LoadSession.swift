@@ -41,7 +41,8 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
     var historyBound: HistoryBound?
     var epilogueDeadline = UInt64.max
     private(set) lazy var scripts = ScriptRunner(
-        timeoutNanoseconds: plan.timeoutNanoseconds, setAlarm: { [unowned self] in loop.alarms.set(at: $0, $1) },
+        timeoutNanoseconds: plan.timeoutNanoseconds, toleratedSilence: plan.followsEvents ? .seconds(10) : 0,
+        setAlarm: { [unowned self] in loop.alarms.set(at: $0, $1) },
         send: { [unowned self] in service.sendScripted($0, $1, at: $2) })
     /// Whether some of the users' final reads stayed unanswered, or the time for the reads ran out.
     var lacksFinalReads = false

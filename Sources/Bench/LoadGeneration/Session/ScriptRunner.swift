@@ -34,8 +34,8 @@ final class ScriptRunner {
     /// The pause before another attempt grows by a millisecond with each failure in a row, up to this.
     private static let longestPause = UInt64.milliseconds(20)
 
-    /// A silence that ``insist(then:)`` sits out, if it is longer than the usual one.
-    var toleratedSilence: UInt64 = 0
+    /// A silence that a script with retries sits out, if it is longer than the usual one.
+    var toleratedSilence: UInt64
     private let timeout: UInt64
     private let setAlarm: (_ due: UInt64, @escaping (_ now: UInt64) -> Void) -> Void
     private let send: (_ place: Int, OperationID, _ now: UInt64) -> Void
@@ -44,6 +44,9 @@ final class ScriptRunner {
     /// The operations in flight, and those that wait for another attempt.
     private var underWay: [UInt64: (place: Int, sent: UInt64)] = [:]
     private var count = 0
+    /// The most operations under way at present. It falls while they time out.
+    private var room = 1
+    private var fullRoom: Int { count <= 2 * Self.depth ? 1 : Self.depth }
     private var unsent = 0..<0
     /// The operations that the script has given up before it sent them.
     private var dropped = 0..<0
@@ -57,10 +60,12 @@ final class ScriptRunner {
     private var onEnd: ((Failure?) -> Void)?
 
     init(
-        timeoutNanoseconds: UInt64, setAlarm: @escaping (_ due: UInt64, @escaping (_ now: UInt64) -> Void) -> Void,
+        timeoutNanoseconds: UInt64, toleratedSilence: UInt64 = 0,
+        setAlarm: @escaping (_ due: UInt64, @escaping (_ now: UInt64) -> Void) -> Void,
         send: @escaping (_ place: Int, OperationID, _ now: UInt64) -> Void
     ) {
         (timeout, self.setAlarm, self.send) = (timeoutNanoseconds, setAlarm, send)
+        self.toleratedSilence = toleratedSilence
     }
 
     /// Whether the latest script has operations, and none was answered.
@@ -90,6 +95,7 @@ final class ScriptRunner {
 
     private func begin(_ effort: Effort, then done: @escaping (Failure?) -> Void) {
         (self.effort, failures, lastAnswer, onEnd) = (effort, 0, MonotonicClock.now(), done)
+        room = fullRoom
         advance()
     }
 
@@ -97,8 +103,7 @@ final class ScriptRunner {
 
     private func advance() {
         let now = MonotonicClock.now()
-        let depth = count <= 2 * Self.depth ? 1 : Self.depth
-        while underWay.count < depth, let place = unsent.popFirst() ?? repeated.popLast() {
+        while underWay.count < room, let place = unsent.popFirst() ?? repeated.popLast() {
             nextID += 1
             underWay[nextID] = (place, now)
             send(place, OperationID(nextID), now)
@@ -122,7 +127,7 @@ final class ScriptRunner {
             return failures >= Self.insistence.failures && silence > max(Self.insistence.nanoseconds, toleratedSilence)
         }
         let isRefused = failures > Self.patience.failures && silence > Self.patience.nanoseconds
-        return isRefused || silence > max(timeout, .seconds(2))
+        return isRefused || silence > max(timeout, .seconds(2), toleratedSilence)
     }
 
     /// Completes an operation and starts further ones.
@@ -136,6 +141,7 @@ final class ScriptRunner {
         case .answered, .declined:
             (lastAnswer, failures, isUnanswered) = (received, 0, false)
             failedPlaces.remove(place)
+            room = min(room + 1, fullRoom)
         case .failed(let error), .indeterminate(let error):
             failedPlaces.insert(place)
             let silence = received - min(received, lastAnswer)
@@ -150,6 +156,12 @@ final class ScriptRunner {
                 let done = onEnd
                 abandon()
                 return done?((place, count, error)) ?? ()
+            }
+            // The server may still be working on it, and would fall further behind with each attempt.
+            if effort == .mustSucceed, error == .timedOut, room > 1 {
+                room -= 1
+                repeated.append(place)
+                break
             }
             retry(place, at: received + min(Self.longestPause, .milliseconds(UInt64(failures))))
         }
