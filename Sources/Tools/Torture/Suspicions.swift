@@ -24,23 +24,18 @@ struct Suspicions {
             return suspect(outcome, "a node's port was taken by another round; use --jobs 1", isExcused: true)
         }
         if let error = outcome.error {
-            // The first writes come all at once, and may exceed a short timeout.
-            let isSlow = error is TrialError && outcome.round.hasShortTimeout
-            if outcome.hadCompany, !isSlow { mayClash = true }
-            return suspect(outcome, "a round couldn't be run: \(error)", isExcused: isSlow)
+            if outcome.hadCompany, !(error is TrialError) { mayClash = true }
+            return suspect(outcome, "a round couldn't be run: \(error)")
         }
         guard let defect = outcome.defect else {
             if let reason = outcome.doubt {
-                suspect(outcome, "a round couldn't be proved correct: \(reason)", isExcused: false)
+                suspect(outcome, "a round couldn't be proved correct: \(reason)")
             }
             return
         }
         if isCertain(defect, in: outcome), !(mayClash && outcome.hadCompany) { return finding = outcome }
         let remark = outcome.wasStarved ? "while the machine was starved" : "but not when that round was repeated"
-        let isSlow =
-            defect.kind == .noService && outcome.isServedInPart
-            && outcome.round.hasShortTimeout
-        suspect(outcome, "\(defect.summary), \(remark)", isExcused: isSlow)
+        suspect(outcome, "\(defect.summary), \(remark)")
     }
 
     private func isCertain(_ defect: Defect, in outcome: RoundOutcome) -> Bool {
@@ -54,7 +49,7 @@ struct Suspicions {
     }
 
     /// - Parameter isExcused: whether repeats that go well clear the system.
-    private mutating func suspect(_ outcome: RoundOutcome, _ reason: String, isExcused: Bool) {
+    private mutating func suspect(_ outcome: RoundOutcome, _ reason: String, isExcused: Bool = false) {
         let isRepeated = !outcome.round.isRepeat
         if isRepeated {
             repeats += Array(repeating: outcome.round.patient, count: Self.repeatsOfEach)

@@ -27,7 +27,9 @@ struct LoadDraw {
             max(
                 leastTimeoutMilliseconds,
                 15 * roundTrip + 30 * Int((medianNanoseconds ?? .milliseconds(50)) / 1_000_000)) / 100 * 100
-        drawn[.timeout] = ["\(random.chance(0.7) && !service.hasHolders ? short : max(short, 2_000))ms"]
+        // Locks and transactions wait for each other, so some of them exceed a short timeout in a sound system too.
+        let mayBeShort = service.profile.overwrites != nil && !service.hasHolders
+        drawn[.timeout] = ["\(random.chance(0.7) && mayBeShort ? short : max(short, 2_000))ms"]
         if service.hasHolders {
             drawn[.keyCount] = [random.pick(pausingHolder ? ["1", "2"] : ["2", "8"])]
             drawn[.hold] = [random.pick(["1ms", "5ms", "20ms"])]

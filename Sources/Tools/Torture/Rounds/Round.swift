@@ -48,8 +48,6 @@ struct Round: Sendable {
         return trials[0]
     }
 
-    var hasShortTimeout: Bool { patient.flags[.timeout] != flags[.timeout] }
-
     /// The same round with waits that only a system which is stuck exceeds.
     var patient: Round {
         var round = self
@@ -74,8 +72,6 @@ struct RoundOutcome: Sendable {
     var defect: Defect?
     /// Whether a node was asked for its whole `start-timeout`, and never served.
     var lacksNode = false
-    /// Whether every kind of operation was served at the end, and every key, although some operations failed.
-    var isServedInPart = false
     /// Why the round isn't proved, if the system may be to blame.
     var doubt: String?
     var error: (any Error)?
@@ -103,12 +99,6 @@ extension RoundOutcome {
         isCancelled = record.isInterrupted
         defect = seen.defect
         doubt = seen.doubt
-        let last = record.availability.filter { $0.fromNanoseconds == record.availability.last?.fromNanoseconds }
-            .flatMap(\.kinds)
-        let answered = Set(last.filter { $0.answered > 0 }.map(\.kind))
-        isServedInPart =
-            !answered.isEmpty && answered == Set(last.map(\.kind)) && seen.load?.finalReads != .unanswered
-            && seen.load?.lacksRewrites == false
         isProved = record.verdict.isCorrect && defect == nil && !isCancelled
     }
 }

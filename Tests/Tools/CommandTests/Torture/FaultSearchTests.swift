@@ -1,3 +1,4 @@
+import LoadGeneration
 import Records
 import Testing
 
@@ -101,5 +102,15 @@ struct FaultSearchTests {
         #expect(suspicions.finding == nil)
         suspicions.note(outcome(.deadNode))
         #expect(suspicions.finding != nil)
+    }
+
+    @Test("repeats that go well don't clear a cluster that never answered its first writes")
+    func silentStart() {
+        var suspicions = Suspicions()
+        suspicions.note(
+            RoundOutcome(
+                round: Self.round, error: TrialError.preparationFailed(operation: 1, of: 4, error: "timed out")))
+        for round in suspicions.repeats { suspicions.note(RoundOutcome(round: round, isProved: true)) }
+        #expect(suspicions.doubt != nil)
     }
 }
