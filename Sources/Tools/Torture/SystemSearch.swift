@@ -57,7 +57,8 @@ struct SystemSearch {
         guard suspicions.finding == nil else { return nil }
         if let round = suspicions.repeats.popLast() { return round }
         let elapsed = MonotonicClock.now() - began
-        guard elapsed < options.nanoseconds || (draw.count == 0 && subject.place == 0) else { return try makeUpRound() }
+        // Each system gets a round, however short the time is.
+        guard elapsed < options.nanoseconds || draw.count == 0 else { return try makeUpRound() }
         let possible = kinds.filter { account.obstacle(to: $0) == nil }
         // A finding that the user may not care about must not hide the others.
         let early = possible.filter { !isPresumed($0) }

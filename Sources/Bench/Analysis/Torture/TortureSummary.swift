@@ -59,7 +59,7 @@ package struct TortureSummary: Sendable {
 /// The results of all systems of a search.
 package struct TortureResult: Sendable {
     package let summaries: [TortureSummary]
-    /// Whether no system was named. Such a search passes no single system, so it needs few rounds of each.
+    /// Whether no system was named. Such a search passes no single system, so one correct round of each is enough.
     package let isSurvey: Bool
     package let isInterrupted: Bool
 
@@ -72,7 +72,9 @@ package struct TortureResult: Sendable {
     package var outcome: GateOutcome {
         let worst = summaries.map(\.outcome).max() ?? .inconclusive
         if isInterrupted { return max(worst, .inconclusive) }
-        guard isSurvey, worst == .inconclusive, summaries.allSatisfy({ $0.doubt == nil }) else { return worst }
+        guard isSurvey, worst == .inconclusive, summaries.allSatisfy({ $0.doubt == nil && $0.provedRounds > 0 }) else {
+            return worst
+        }
         return summaries.reduce(0) { $0 + 2 * $1.provedRounds - $1.rounds } > 0 ? .passed : worst
     }
 }

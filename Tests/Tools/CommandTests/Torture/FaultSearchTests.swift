@@ -1,3 +1,4 @@
+import Analysis
 import LoadGeneration
 import Records
 import Testing
@@ -112,5 +113,15 @@ struct FaultSearchTests {
                 round: Self.round, error: TrialError.preparationFailed(operation: 1, of: 4, error: "timed out")))
         for round in suspicions.repeats { suspicions.note(RoundOutcome(round: round, isProved: true)) }
         #expect(suspicions.doubt != nil)
+    }
+
+    @Test("a search of all systems needs a correct round of each")
+    func survey() {
+        var tried = TortureSummary(system: "one", nodes: 3)
+        tried.rounds = 2
+        tried.provedRounds = 2
+        let untried = TortureSummary(system: "other", nodes: 3)
+        #expect(TortureResult([tried, tried], isSurvey: true, isInterrupted: false).outcome == .passed)
+        #expect(TortureResult([tried, untried], isSurvey: true, isInterrupted: false).outcome == .inconclusive)
     }
 }
