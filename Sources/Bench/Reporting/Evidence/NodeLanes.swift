@@ -53,8 +53,9 @@ struct NodeLanes {
             )
         }
         for (time, event) in operations where event.node == node {
+            let label = ViolationStory(record)?.label(of: event, keepingNumbers: true) ?? event.label
             lines.append(
-                (time, "▶ \(event.isOffender == true ? "WRONG answer" : "answer") to \(event.actor): \(event.label)"))
+                (time, "▶ \(event.isOffender == true ? "WRONG answer" : "answer") to \(event.actor): \(label)"))
         }
         lines += evidence.lines.filter { $0.node == node }.map { (Double($0.afterNanoseconds) / 1e9, "  " + $0.text) }
         return lines.sorted { $0.time < $1.time }.map { time, text in

@@ -72,24 +72,30 @@ struct ViolationStory {
         }
     }
 
-    private var table: Table {
+    /// The events in the table.
+    private var events: [Counterexample.Event] {
         let half = example.events.count > Self.mostEvents ? Self.eventsAtEnds : Self.mostEvents
-        let events = example.events.enumerated().filter {
+        return example.events.enumerated().filter {
             $0.offset < half || $0.offset >= example.events.count - half || $0.element.isOffender == true
         }.map(\.element)
+    }
+
+    /// The load's values are long numbers. Letters are easier to compare, but a node's output may have the numbers.
+    func label(of event: Counterexample.Event, keepingNumbers: Bool = false) -> String {
+        let values = events.flatMap { $0.label.matches(of: /#\d{5,}/).map(\.output) }.uniqued()
+        return event.label.replacing(/#\d{5,}/) { match in
+            values.firstIndex(of: match.output).flatMap { Array("ABCDEFGHIJKLMNOP").dropFirst($0).first }
+                .map { "value \($0)" + (keepingNumbers ? " (\(match.output))" : "") } ?? String(match.output)
+        }
+    }
+
+    private var table: Table {
+        let events = events
         let origin = example.windowStartNanoseconds ?? events[0].startNanoseconds
         let end = events.map { $0.endNanoseconds ?? $0.startNanoseconds }.max() ?? 0
         func time(_ instant: UInt64) -> String {
             let since = Double(instant) - Double(origin)
             return example.unit.map { "\(HumanUnits.number(since)) \($0)" } ?? "\(HumanUnits.fixed(since / 1e6, 3)) ms"
-        }
-        // The load's values are long numbers. Letters are easier to compare.
-        let values = events.flatMap { $0.label.matches(of: /#\d{5,}/).map(\.output) }.uniqued()
-        func label(_ event: Counterexample.Event) -> String {
-            event.label.replacing(/#\d{5,}/) { match in
-                values.firstIndex(of: match.output).flatMap { Array("ABCDEFGHIJKLMNOP").dropFirst($0).first }
-                    .map { "value \($0)" } ?? String(match.output)
-            }
         }
         let operations = events.map { event in
             let cells = [time(event.startNanoseconds), event.endNanoseconds.map(time) ?? "never", event.actorAndNode]
@@ -97,7 +103,7 @@ struct ViolationStory {
             return (
                 event.startNanoseconds,
                 cells.map { Table.Cell(text: $0) } + [
-                    Table.Cell(text: label(event) + (isWrong ? "  ← wrong" : ""), tone: isWrong ? .bad : .plain)
+                    Table.Cell(text: label(of: event) + (isWrong ? "  ← wrong" : ""), tone: isWrong ? .bad : .plain)
                 ]
             )
         }
