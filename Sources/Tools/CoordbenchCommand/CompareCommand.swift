@@ -182,6 +182,8 @@ struct CompareCommand: ParsableCommand {
         run.allowsEviction = eviction.allowEviction
         let outcome = try run.run(
             interruption: interruption, progress: CompareProgress(isShown: Terminal.showsProgress))
+        try EvidencePage.write(outcome.results)
+        Terminal.noteEvidence(in: outcome.results)
         var options = options
         options.isCutOff = outcome.isInterrupted || outcome.failure != nil
         let result = Comparison.paired(outcome.results.records, options: options)

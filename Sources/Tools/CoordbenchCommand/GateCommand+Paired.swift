@@ -64,6 +64,8 @@ struct GateComparison {
         )
         paired.isDecided = { [options] in Comparison.isDecided($0, options: options) }
         let run = try paired.run(interruption: interruption, progress: CompareProgress(isShown: Terminal.showsProgress))
+        try EvidencePage.write(run.results)
+        Terminal.noteEvidence(in: run.results)
         if let failure = run.failure {
             let isChangeSound = run.results.records.allSatisfy { $0.plan.pairing?.arm != .b || $0.verdict.isCorrect }
             if check.excusesBase, failure.trial.pairing?.arm != .b, isChangeSound, try failsAlone(failure.trial) {

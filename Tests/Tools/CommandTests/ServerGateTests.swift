@@ -81,6 +81,8 @@ struct ServerGateTests {
             inspect: { folder in
                 let trials = try FileManager.default.contentsOfDirectory(atPath: "\(folder.path)/gate/mine/trials")
                 #expect(trials.count == 9 && Self.started(in: folder).count == 9)
+                let evidence = try FileManager.default.subpathsOfDirectory(atPath: "\(folder.path)/gate/mine/evidence")
+                #expect(evidence.contains { $0.hasSuffix("/index.html") })
             })
         #expect(result.status == 4 && result.output.contains("side B"), "\(result.testDescription)")
     }

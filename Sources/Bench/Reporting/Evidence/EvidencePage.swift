@@ -51,6 +51,13 @@ package enum EvidencePage {
         return Document(title: "\(record.plan.variant): \(evidence.defect.kind.rawValue)", blocks: blocks)
     }
 
+    /// Writes the pages of results that get no report of a run.
+    package static func write(_ results: LoadedResults) throws(RecordError) {
+        guard results.records.contains(where: { $0.evidence != nil }) else { return }
+        var files = try OwnFiles(in: results.path)
+        try write(results.records, to: results.path, &files)
+    }
+
     /// Writes the page of each trial that has evidence.
     static func write(_ records: [TrialRecord], to folder: String, _ files: inout OwnFiles) throws(RecordError) {
         for record in records {

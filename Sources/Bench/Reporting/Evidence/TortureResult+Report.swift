@@ -61,7 +61,11 @@ extension TortureSummary {
         let words =
             repeats.map { "This command showed it in \($0.shown) of \($0.runs) more runs:" }
             ?? "To run that round again:"
-        return story + [.sentences([Sentence(text: course)] + remarks)] + command(words)
+        var lanes: [Block] = []
+        if let record = round?.record, let evidence = record.evidence, !record.faults.isEmpty {
+            lanes = [.pageOnly([.chart(NodeLanes(record, evidence).chart)])]
+        }
+        return story + lanes + [.sentences([Sentence(text: course)] + remarks)] + command(words)
     }
 
     private var course: String {
