@@ -16,6 +16,10 @@ enum Tactic: CaseIterable, Hashable {
     case chase
     /// A paused leader wakes up behind a cut.
     case sleeper
+    /// Two leaders, which never hear of each other, take turns with the same followers.
+    case rivals
+    /// A leader hears the others later and later, and then they stop hearing it.
+    case fading
     /// Some links fail in one direction, or are slow.
     case badLinks
     /// Any faults overlap, at any events.
@@ -38,6 +42,8 @@ enum Tactic: CaseIterable, Hashable {
         case .chase: return replicates ? 5 : 0
         case .blackout: return setting.kinds.contains(where: \.isCrash) ? 3 : 0
         case .sleeper: return replicates && has([.pause]) ? 2 : 0
+        case .rivals: return replicates && has([.pause, .partition]) && 2 * setting.mostDown > setting.nodes ? 5 : 0
+        case .fading: return setting.nodes >= 3 && has([.delay]) ? 1 : 0
         case .badLinks: return has([.oneWay, .delay]) ? 2 : 0
         case .holder: return has([.holder]) ? 1 : 0
         case .replacement, .uniform: return 0
@@ -54,6 +60,8 @@ enum Tactic: CaseIterable, Hashable {
         case .bareMajority: writer.bareMajority()
         case .chase: writer.chase()
         case .sleeper: writer.sleeper()
+        case .rivals: writer.rivals()
+        case .fading: writer.fading()
         case .badLinks: writer.badLinks()
         case .walk: writer.walk(followsEvents: true)
         case .uniform: writer.walk(followsEvents: false)
@@ -62,176 +70,5 @@ enum Tactic: CaseIterable, Hashable {
         }
         writer.release(writer.all)
         return writer.steps
-    }
-}
-
-extension EpisodeWriter {
-    private var minority: Int { (setting.nodes - 1) / 2 }
-
-    private mutating func followers() -> [Int] { random.shuffled(all.filter { $0 != leader }) }
-
-    /// Makes a node lead, so that its state is read: a minority falls behind, and the other nodes then leave.
-    private mutating func handOver(to node: Int) {
-        guard !stops.isEmpty, minority > 0, setting.mostDown > minority else { return }
-        release(all)
-        awaitService(100...600)
-        let others = (followers() + [leader]).filter { $0 != node }
-        let behind = Array(others.prefix(minority))
-        stop(behind)
-        awaitService(30...200)
-        stop(others.suffix(minority))
-        release(behind)
-        awaitService(300...700)
-        expect(leader: node)
-    }
-
-    private mutating func crashAndRestart(_ nodes: [Int]) {
-        stop(nodes, by: crashes)
-        add(.restart(nodes))
-    }
-
-    fileprivate mutating func brief() {
-        stop([random.chance(0.5) ? leader : random.pick(all)])
-        wait(10...600)
-    }
-
-    fileprivate mutating func failover() {
-        let former = leader
-        stop([former])
-        awaitService(100...1_200)
-        if random.chance(0.7) { handOver(to: former) }
-    }
-
-    fileprivate mutating func laggard() {
-        let node = followers()[0]
-        stop([node], by: crashes.isEmpty ? nil : crashes)
-        awaitService(800...3_000)
-        release([node])
-        // It may die while it catches up, or just after that.
-        for _ in 0..<(crashes.isEmpty ? 0 : random.pick([0, 0, 1, 2, 3])) {
-            wait(for: .up, 40...1_200)
-            crashAndRestart([node])
-        }
-        handOver(to: node)
-    }
-
-    fileprivate mutating func blackout() {
-        stop(all, by: crashes)
-        if random.chance(0.3) {
-            release(all)
-            wait(for: random.pick([.up, .served]), 2...400)
-            stop(all, by: crashes)
-        }
-        guard minority > 0, random.chance(0.6) else { return }
-        release(followers().suffix(setting.nodes - minority))
-        awaitService()
-    }
-
-    fileprivate mutating func bareMajority() {
-        let others = followers()
-        let behind = Array(others.prefix(minority))
-        let witnesses = Array(others.dropFirst(2 * minority - 1))
-        let leaving = all.filter { !behind.contains($0) && !witnesses.contains($0) }
-        stop(behind)
-        awaitService()
-        stop(witnesses, by: crashes)
-        stop(leaving)
-        release(behind)
-        // The nodes that are behind then begin the election.
-        if random.chance(0.5) { wait(failovers: 0.1...1) }
-        release(witnesses)
-        awaitService(200...600)
-    }
-
-    fileprivate mutating func chase() {
-        var former = leader
-        stop([former])
-        for _ in 0...random.below(3) {
-            awaitElection()
-            let voters = free.filter { $0 != leader }
-            stop([leader])
-            let forgetful = random.chance(0.4) ? voters : []
-            stop(forgetful, by: crashes)
-            release([former])
-            if !state.dead.isDisjoint(with: forgetful), random.chance(0.5) { wait(for: .up, 10...200) }
-            release(forgetful)
-            former = leader
-        }
-        awaitService()
-        if random.chance(0.5) { return handOver(to: former) }
-        guard random.chance(0.6), !free.isEmpty else { return }
-        // The last leader comes back when a node that has served since is gone.
-        stop([random.pick(free)])
-        release([former])
-        awaitService(200...600)
-    }
-
-    fileprivate mutating func sleeper() {
-        stop([leader], by: [.pause])
-        awaitService()
-        guard setting.kinds.contains(.partition) else { return }
-        stop([leader], by: [.partition])
-        wait(5...100)
-        add(.resume([leader]))
-        wait(200...900)
-    }
-
-    fileprivate mutating func badLinks() {
-        let others = followers()
-        let far = random.chance(0.5) && setting.mostDown > minority ? [others[0]] : others
-        let directions = random.pick([[([leader], far)], [(far, [leader])], [([leader], far), (far, [leader])]])
-        let isCut = random.pick(setting.kinds.filter { $0 == .oneWay || $0 == .delay }) == .oneWay
-        let milliseconds = Int(random.milliseconds(20...800) / 1_000_000)
-        for (senders, receivers) in directions {
-            if isCut { add(.oneWay(senders, receivers)) }
-            for sender in senders where !isCut {
-                for receiver in receivers { add(.delay(sender, receiver, milliseconds: milliseconds)) }
-            }
-        }
-        wait(failovers: 0.3...3)
-        guard random.chance(0.5), setting.mostDown > minority else { return }
-        stop([leader])
-        release(others)
-        awaitService()
-    }
-
-    fileprivate mutating func walk(followsEvents: Bool) {
-        for _ in 0..<3 + random.below(6) {
-            let node = random.pick(all)
-            let wasDead = state.dead.contains(node)
-            if state.struck.contains(node) { release([node]) } else { stop([node]) }
-            switch followsEvents ? random.below(4) : nil {
-            case nil: wait(nanoseconds: UInt64(random.below(1_000_000_000)))
-            case 0: awaitService()
-            case 1: awaitElection()
-            case 2: wait(for: wasDead ? .up : nil, 1...100)
-            default: wait(failovers: 0.3...1.2)
-            }
-        }
-    }
-
-    fileprivate mutating func holder() {
-        add(.pauseHolder)
-        wait(nanoseconds: setting.leaseNanoseconds / 10 * UInt64(random.pick([7, 12, 15, 25])))
-        add(.resumeHolder)
-        guard setting.killsHolders else { return }
-        // Only the end of its lease can free that holder's lock.
-        wait(for: .served, nanoseconds: setting.leaseNanoseconds)
-        add(.killHolder)
-        wait(nanoseconds: 2 * setting.leaseNanoseconds)
-        add(.restartHolder)
-    }
-
-    fileprivate mutating func replacement() {
-        let others = followers()
-        // The empty node and those that are behind must not form a majority.
-        if minority > 0, random.chance(0.5) {
-            stop(others.suffix(minority))
-            awaitService()
-            stop([leader])
-        }
-        stop([state.struck.isEmpty ? random.pick(all) : others[0]], by: [.wipe])
-        release(others)
-        wait(failovers: 1...3)
     }
 }

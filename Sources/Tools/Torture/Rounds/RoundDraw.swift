@@ -46,7 +46,9 @@ struct RoundDraw {
         let isBulk = count % Self.bulkPeriod == 3 && isStore && !crashes.isEmpty && !options.isUniform
         let own = options.isUniform ? general.filter { $0 != .holder } : isBulk ? crashes : swarm(from: general)
         // A round must use its first kind, which most tactics may have no use for.
-        let opening: Tactic? = isBulk ? .laggard : own.first == .oneWay || own.first == .delay ? .badLinks : nil
+        var opening: Tactic? = isBulk ? .laggard : nil
+        if own.first == .oneWay { opening = .badLinks }
+        if own.first == .delay { opening = random.pick([.badLinks, .fading]) }
         for _ in 0..<(options.isUniform ? 0 : 12) {
             let flags = isBulk ? load.bulkFlags(&random) : load.flags(pausingHolder: own == [.holder], &random)
             // Some operations exclude each other, and some systems take no slow links.
