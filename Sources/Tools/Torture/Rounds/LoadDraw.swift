@@ -12,6 +12,7 @@ struct LoadDraw {
     /// The latency of the fastest round so far; nil before the first has ended.
     var medianNanoseconds: UInt64?
     var allowsSlowLinks = true
+    var allowsSlowSyncs = false
     /// It grows if the system has been too slow for it.
     var leastTimeoutMilliseconds = 300
 
@@ -23,10 +24,11 @@ struct LoadDraw {
             drawn[.rtt] = ["\(roundTrip)ms"]
             if random.chance(0.5) { drawn[.jitter] = ["\(roundTrip / 4)ms"] }
         }
-        let short =
-            max(
-                leastTimeoutMilliseconds,
-                15 * roundTrip + 30 * Int((medianNanoseconds ?? .milliseconds(50)) / 1_000_000)) / 100 * 100
+        // A slow sync widens the moment in which a node may have said more than its disk knows.
+        let sync = allowsSlowSyncs && random.chance(0.6) ? random.pick([5, 10, 20]) : 0
+        if sync > 0 { drawn[.syncLatency] = ["\(sync)ms"] }
+        let median = Int((medianNanoseconds ?? .milliseconds(50)) / 1_000_000)
+        let short = max(leastTimeoutMilliseconds, 15 * roundTrip + 30 * (median + sync)) / 100 * 100
         // Locks and transactions wait for each other, so some of them exceed a short timeout in a sound system too.
         let mayBeShort = service.profile.overwrites != nil && !service.hasHolders
         drawn[.timeout] = ["\(random.chance(0.7) && mayBeShort ? short : max(short, 2_000))ms"]

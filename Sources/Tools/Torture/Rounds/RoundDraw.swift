@@ -22,6 +22,10 @@ struct RoundDraw {
     private(set) var showsLeader: Bool
     private var hasSeenLeader = false
     private var hasWaitedLong = false
+    /// Whether a loss of power has worked. Syncs can then be held, and made slow too.
+    private var hasCutPower = false
+    /// The rounds with slow syncs that were proved correct, less the others. A system may be too slow with them.
+    private var slowSyncBalance = 0
     /// Whether only clients have links to the nodes.
     private(set) var hasIndependentNodes: Bool
 
@@ -45,6 +49,7 @@ struct RoundDraw {
         let isStore = subject.entry.service.profile.overwrites != nil
         let isBulk = count % Self.bulkPeriod == 3 && isStore && !crashes.isEmpty && !options.isUniform
         let own = options.isUniform ? general.filter { $0 != .holder } : isBulk ? crashes : swarm(from: general)
+        load.allowsSlowSyncs = own.contains(.powerOff) && hasCutPower && slowSyncBalance > -2
         // A round must use its first kind, which most tactics may have no use for.
         var opening: Tactic? = isBulk ? .laggard : nil
         if own.first == .oneWay { opening = .badLinks }
@@ -62,6 +67,7 @@ struct RoundDraw {
     mutating func shortRound(of kind: FaultKind) throws -> Round {
 
         guard FaultKind.general.contains(kind) else { return try commandRound(with: [kind]) }
+        load.allowsSlowSyncs = false
         let drawn = Round(system: subject.name, flags: load.flags(pausingHolder: kind == .holder, &random))
         let plain = Round(system: subject.name, flags: subject.flags)
         var round = try (try? withFaults(drawn, of: [kind])) ?? withFaults(plain, of: [kind])
@@ -88,7 +94,9 @@ struct RoundDraw {
         if outcome.error != nil || outcome.defect?.kind == .noService {
             load.leastTimeoutMilliseconds = min(2_000, load.leastTimeoutMilliseconds + 200)
         }
+        if outcome.round.flags[.syncLatency] != nil { slowSyncBalance += outcome.isProved ? 1 : -1 }
         guard let record = outcome.record else { return }
+        if outcome.isProved, outcome.faults.contains(where: { $0.form?.powerLoss != nil }) { hasCutPower = true }
         var records = outcome.faults[...]
         let hasOneLeader = Set(outcome.leaders.map(\.node)).count == 1
         for episode in outcome.round.episodes {
