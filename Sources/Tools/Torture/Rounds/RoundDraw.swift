@@ -140,6 +140,13 @@ struct RoundDraw {
         variant.options.values += own.system.rareOptions(seed: random.next()).values.filter {
             chosen.options[$0.name] == nil
         }
+        // A safeguard, such as a trial vote before an election, hides defects of the rules behind it.
+        if subject.hasLeader, subject.plain.family == .consensus {
+            let switches = subject.entry.descriptor.options.filter { $0.kind == .toggle && $0.defaultValue == "on" }
+            for option in switches where variant.options[option.name] == nil && random.chance(0.6) {
+                variant.options.values.append((option.name, "off"))
+            }
+        }
         return "\(variant)"
     }
 
