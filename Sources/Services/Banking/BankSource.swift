@@ -10,6 +10,9 @@ import Workload
 /// - eight consecutive accounts cover all participants.
 ///
 /// A local transfer is between a customer's account and a second one, which is opened for loads that need it.
+///
+/// Under a fast load, an account pays more than its balance within a second, and late money could then explain any
+/// refusal. So the last eight of every 64 accounts are *thrifty*: a transfer from or to one of them moves only 1.
 public struct BankSource: OperationSource {
     /// The opening balance of each account.
     public static let openingBalance: Int64 = 1_000
@@ -99,9 +102,14 @@ public struct BankSource: OperationSource {
         case .overdraft:
             // Even accounts pay odd ones. A saga may credit the payee first, who must not pass that money on.
             return .transfer(id: nextID, from: UInt32(from & ~1), to: UInt32(stranger(to: from & ~1)), amount: amount)
-        default: return .transfer(id: nextID, from: UInt32(from), to: UInt32(stranger(to: from)), amount: amount)
+        default:
+            let to = stranger(to: from)
+            let isSmall = Self.isThrifty(from) || Self.isThrifty(to)
+            return .transfer(id: nextID, from: UInt32(from), to: UInt32(to), amount: isSmall ? 1 : amount)
         }
     }
+
+    private static func isThrifty(_ account: Int) -> Bool { account % 64 >= 56 }
 
     /// Another customer, at another participant.
     private mutating func stranger(to from: Int) -> Int {

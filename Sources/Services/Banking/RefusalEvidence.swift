@@ -64,7 +64,7 @@ struct RefusalEvidence: Sendable {
         }
         refused += 1
         guard reason == .noSuchAccount else { return refusals.append(transfer) }
-        object(to: transfer, "an account that had been opened was said not to exist")
+        object(to: transfer, "lost account: one that had been opened was said not to exist")
     }
 
     /// Checks the refusals so far, while no operation is in flight.
@@ -108,16 +108,16 @@ struct RefusalEvidence: Sendable {
 
     private func forEachEvent(of transfers: ArraySlice<TransferRecord>, _ body: (Event) -> Void) {
         for event in pending { body(event) }
+        let unfunded = Set(refusals.lazy.map { $0.transaction })
         for transfer in transfers {
+            // A transfer that found no money holds none after its answer. Otherwise each lie would excuse the next.
+            let lag = unfunded.contains(transfer.transaction) ? 0 : lagNanoseconds
             transfer.forEachChange { account, change in
                 if change < 0 {
                     body(Event(time: transfer.invokedNanoseconds, account: account, kind: .asked(-change)))
                 }
                 guard transfer.outcome == (change < 0 ? .aborted : .committed) else { return }
-                body(
-                    Event(
-                        time: transfer.returnedNanoseconds &+ lagNanoseconds, account: account, kind: .due(abs(change)))
-                )
+                body(Event(time: transfer.returnedNanoseconds &+ lag, account: account, kind: .due(abs(change))))
             }
         }
         for (place, refusal) in refusals.enumerated() {
@@ -132,7 +132,7 @@ struct RefusalEvidence: Sendable {
         let least = opening[Int(refusal.from)] &- asked
         guard least &+ due >= cost, violation == nil else { return }
         let claim = "account \(refusal.from) was said to lack the funds for \(cost)"
-        if least >= cost { return object(to: refusal, "\(claim), and had at least \(least &+ cost)") }
+        if least >= cost { return object(to: refusal, "false refusal: \(claim), and had at least \(least &+ cost)") }
         guard doubt == nil, !isNearTrouble(refusal) else { return }
         doubt =
             "\(claim), and had at least \(least &+ due &+ cost) unless money arrived over \(lagNanoseconds / 1_000_000) ms late"
@@ -144,8 +144,8 @@ struct RefusalEvidence: Sendable {
         return near.contains { troubledSeconds.contains($0) }
     }
 
-    private mutating func object(to refusal: TransferRecord, _ reason: String) {
-        violation = violation ?? Counterexample(summary: "false refusal: \(reason)", events: [refusal.event.asOffender])
+    private mutating func object(to refusal: TransferRecord, _ summary: String) {
+        violation = violation ?? Counterexample(summary: summary, events: [refusal.event.asOffender])
     }
 
     /// The verdict on `true-refusals`; nil if all are explained, which doesn't prove them true.

@@ -10,13 +10,13 @@ struct BankRefusalTests {
         var judge: BankJudge
         private var id = UInt64(0)
 
-        init() throws {
+        init(accounts: Int = 2) throws {
             judge = BankJudge(
-                options: WorkloadOptions(mix: try OperationMix(parsing: "transfer"), keyCount: 2),
+                options: WorkloadOptions(mix: try OperationMix(parsing: "transfer"), keyCount: accounts),
                 promise: TransactionPromise(atomicity: .compensated, isolation: .readUncommitted))
             judge.record(
-                client: 0, user: 0, note: .open(first: 0, count: 2, balance: 1_000), completion: .answered(.committed),
-                sent: 0, received: 1)
+                client: 0, user: 0, note: .open(first: 0, count: UInt32(accounts), balance: 1_000),
+                completion: .answered(.committed), sent: 0, received: 1)
         }
 
         mutating func pay(_ hundreds: Int, from: UInt32 = 0, _ completion: Completion<BankResult>, at second: UInt64) {
@@ -53,6 +53,39 @@ struct BankRefusalTests {
             history.pay(10, other, at: second)
             #expect(history.verdict == (second == 1 ? nil : "violated"))
         }
+    }
+
+    @Test("a refusal holds no money, and so doesn't excuse the next one")
+    func refusalsInARow() throws {
+        var history = try History()
+        history.pay(10, .answered(.committed), at: 1)
+        history.pay(1, refused, at: 2)
+        history.pay(2, from: 1, .answered(.committed), at: 3)
+        history.pay(2, refused, at: 7)
+        #expect(history.verdict == nil)
+        history.pay(1, refused, at: 9)
+        #expect(history.verdict == "unknown")
+    }
+
+    @Test("a lie shows although most accounts have paid more than their opening balance", arguments: [false, true])
+    func lateLie(lies: Bool) throws {
+        let options = WorkloadOptions(mix: try OperationMix(parsing: "transfer"), keyCount: 64)
+        var history = try History(accounts: 64)
+        var source = BankSource(user: 0, users: 1, options: options)
+        var balances = [Int64](repeating: BankSource.openingBalance, count: 64)
+        for time in UInt64(1)...4_000 {
+            let transfer = source.next()
+            guard case .transfer(_, let from, let to, _, let amount) = transfer else { continue }
+            let isPaid = balances[Int(from)] >= amount && !(lies && time > 3_900)
+            if isPaid {
+                balances[Int(from)] -= amount
+                balances[Int(to)] += amount
+            }
+            history.judge.record(
+                client: 0, user: 0, note: transfer, completion: isPaid ? .answered(.committed) : refused,
+                sent: 2 * time, received: 2 * time + 1)
+        }
+        #expect(history.verdict == (lies ? "violated" : nil))
     }
 
     @Test("money may arrive late, and much later near a failure", arguments: [false, true])
