@@ -23,6 +23,13 @@ struct SimulateTests {
         #expect(result.status == 0, "\(result.testDescription)")
     }
 
+    @Test("a saga's step that a crash has lost, and that is then refused, needs no compensation", .slow)
+    func lostStep() async throws {
+        let line = "coordbench simulate 'saga[first=payees]' --seeds 5 --operations 2000 --workload transfer --keys 4"
+        let result = try await Command.run(Command.arguments(of: line))
+        #expect(result.output.contains(" 0 violated"), "\(result.testDescription)")
+    }
+
     @Test("simulate shows the time that a slow disk adds to operations")
     func answerTimes() async throws {
         let line = "coordbench simulate unreplicated --seeds 1 --operations 20 --workload put --fault"

@@ -20,6 +20,8 @@ struct Ledger: Sendable {
     /// The local transactions executed for the node's current input, including empty compensations. A simulation's
     /// invariants read them.
     private(set) var executedNow: [LocalTransaction] = []
+    /// The latest one that was refused for that input.
+    private(set) var refusedNow: LocalTransaction?
 
     init(node: NodeID, sharding: Sharding, settings: LongLivedOptions) {
         accounts = Accounts(of: node, sharding)
@@ -28,7 +30,10 @@ struct Ledger: Sendable {
         log = LogWriter(interval: settings.checkpointInterval)
     }
 
-    mutating func beginStep() { executedNow.removeAll(keepingCapacity: true) }
+    mutating func beginStep() {
+        executedNow.removeAll(keepingCapacity: true)
+        refusedNow = nil
+    }
 
     // MARK: - Local transactions
 
@@ -68,6 +73,7 @@ struct Ledger: Sendable {
             guard !transaction.kind.isUndoing, transaction.kind != .correction else { return (.refused(reason), false) }
             answers[asker].record(transaction.key, committed: false)
             log.append(.abort, transaction.key, &effects)
+            refusedNow = transaction
             return (.refused(reason), false)
         }
         log.append(.execute, transaction.key, payload: execution.encoded(), &effects)

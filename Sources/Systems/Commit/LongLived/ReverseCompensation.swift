@@ -2,7 +2,7 @@ import ProtocolKit
 
 /// Checks that steps T1 to Tj are compensated in the order Cj to C1 (Garcia-Molina & Salem 1987, section 2).
 ///
-/// A step that is lost in a crash and executed again counts once.
+/// A step that is lost in a crash and executed again counts once. If it is refused then, it never happened.
 struct ReverseCompensation<Node: ProtocolNode>: Invariant {
     let name = "reverse compensation"
     let ledger: StoredField<Node, Ledger>
@@ -12,6 +12,9 @@ struct ReverseCompensation<Node: ProtocolNode>: Invariant {
     init(_ ledger: StoredField<Node, Ledger>) { self.ledger = ledger }
 
     mutating func check(_ nodes: NodeStates<Node>, changed: Int) -> String? {
+        if let refused = nodes[changed, ledger].refusedNow, refused.kind == .transaction {
+            standing[refused.number.rawValue]?.removeAll { $0 == changed }
+        }
         for transaction in nodes[changed, ledger].executedNow {
             guard case .pay = transaction.work else { continue }
             let number = transaction.number.rawValue
