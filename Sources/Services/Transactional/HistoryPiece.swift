@@ -71,9 +71,9 @@ struct HistoryPiece: Sendable {
             case .list
             where dirtyReads != nil && !plan.isScan
                 && !plan.steps[...place].contains { $0.key == step.key && $0.action == .append }:
-                dirtyReads?.noteRead(answer, at: step.key)
+                dirtyReads?.noteRead(answer, at: step.key, sent: time.0)
             case .list:
-                dirtyReads?.noteCommitted(answer, at: step.key)
+                dirtyReads?.noteCommitted(answer, at: step.key, received: time.1)
                 addList(answer, at: step.key, isAppended: step.action == .append)
             case .account where !answer.isIntactAccount:
                 wrongBalance =

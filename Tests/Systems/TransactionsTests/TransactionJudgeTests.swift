@@ -65,6 +65,14 @@ struct TransactionJudgeTests {
 
     static let mixes = ["list-append=9,long=1,write-skew=5", "ycsb", "bank=9,bank-audit=1"]
 
+    @Test("a dirty read may show an element at another place only until it has committed", arguments: [UInt64(5), 15])
+    func movedElement(sent: UInt64) throws {
+        var reads = DirtyReads()
+        reads.noteRead(try #require(StoredValue(length: 1, elements: [7])), at: 0, sent: sent)
+        reads.noteCommitted(try #require(StoredValue(length: 2, elements: [3, 7])), at: 0, received: 10)
+        #expect(reads.hasMovedElement == (sent > 10))
+    }
+
     @Test("a history isn't exported if the file would hide its violation")
     func hiddenViolation() throws {
         var run = try SerialRun("list-append")

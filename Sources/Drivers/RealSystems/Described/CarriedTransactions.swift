@@ -29,6 +29,7 @@ final class CarriedTransactions {
         }
         let request = Self.request(steps)
         if !request.isRead { servers.evidence.writers.add(1, ordering: .relaxed) }
+        let committed = readsDirty ? steps.map { servers.evidence.lists.length(of: $0.key) } : []
         carrier.send(request, call) { [self] reply in
             var result = TransactionResult()
             result.aborts = aborts
@@ -42,15 +43,26 @@ final class CarriedTransactions {
                 return call.hub.after(pause) { if !call.isOver { self.attempt(plan, after: result.aborts, call) } }
             }
             guard let values = Self.values(in: json, of: steps) else { return carrier.reject(call, Self.misfit) }
-            for (step, value) in zip(steps, values) where !readsDirty && value.count > StoredValue.keptElements {
-                servers.evidence.add(list: value, of: step.key)
-            }
+            compare(values, of: steps, committed: committed)
             result.answers = values.compactMap {
                 StoredValue(length: $0.count, elements: $0.suffix(StoredValue.keptElements))
             }
             result.isCommitted = true
             if !request.isRead { servers.evidence.noteCommit() }
             call.answer(result)
+        }
+    }
+
+    /// - Parameter committed: under dirty reads, how much of each step's list had committed before the request.
+    private func compare(_ lists: [[Int64]], of steps: [Step], committed: [Int]) {
+        for (place, (step, list)) in zip(steps, lists).enumerated() {
+            guard readsDirty else {
+                if list.count > StoredValue.keptElements { servers.evidence.add(list: list, of: step.key) }
+                continue
+            }
+            // After its own append, a transaction sees no other that is still open.
+            let isClean = steps[...place].contains { $0.key == step.key && $0.action == .append }
+            servers.evidence.add(dirtyList: isClean ? list : Array(list.prefix(committed[place])), of: step.key)
         }
     }
 

@@ -6,6 +6,8 @@ import Verification
 
 /// The facts that the clients of a system file see, and that a history doesn't hold.
 final class ClientEvidence: Sendable {
+    private static let oneOrder = "one-order-of-appends"
+
     /// The attempts of transactions that write, and those that have committed.
     let writers = Atomic(0)
     let committedWriters = Atomic(0)
@@ -13,20 +15,19 @@ final class ClientEvidence: Sendable {
     let lastCommit = Atomic<UInt64>(0)
     /// The requests of the load that have timed out, and that an adapter hasn't answered since.
     let unanswered = Atomic(0)
-    private let longestLists = Mutex<[Int64: [Int64]]>([:])
+    let lists = LongestLists()
     private let violation = Mutex<(property: String, summary: String)?>(nil)
+    private let doubt = Mutex<String?>(nil)
 
     /// Checks that all reads of a list begin alike. The judge sees only the last elements of each.
     func add(list: [Int64], of key: Int64) {
-        longestLists.withLock { all in
-            let known = all[key] ?? []
-            if let place = (0..<min(list.count, known.count)).first(where: { list[$0] != known[$0] }) {
-                note(
-                    "one-order-of-appends",
-                    "the list \(key) was read with \(known[place]) as element \(place + 1), and with \(list[place])")
-            }
-            if list.count > known.count { all[key] = list }
-        }
+        if let difference = lists.add(list, of: key) { note(Self.oneOrder, difference) }
+    }
+
+    /// The same for the part of a dirty read that should have committed. No such level promises that it has.
+    func add(dirtyList: [Int64], of key: Int64) {
+        guard let difference = lists.add(dirtyList, of: key) else { return }
+        doubt.withLock { $0 = $0 ?? difference }
     }
 
     /// Notes that a compare-and-set hasn't found a key which must exist.
@@ -37,12 +38,14 @@ final class ClientEvidence: Sendable {
     private func note(_ property: String, _ summary: String) { violation.withLock { $0 = $0 ?? (property, summary) } }
 
     var findings: [JudgedProperty] {
-        guard let (property, summary) = violation.withLock({ $0 }) else { return [] }
-        return [
-            JudgedProperty(
-                property: property, verdict: .violated(Counterexample(summary: summary)),
-                basis: "the answers as the clients saw them")
-        ]
+        let basis = "the answers as the clients saw them"
+        if let (property, summary) = violation.withLock({ $0 }) {
+            return [
+                JudgedProperty(property: property, verdict: .violated(Counterexample(summary: summary)), basis: basis)
+            ]
+        }
+        guard let reason = doubt.withLock({ $0 }) else { return [] }
+        return [JudgedProperty(property: Self.oneOrder, verdict: .unknown(reason: reason), basis: basis)]
     }
 
     func noteCommit() {

@@ -67,6 +67,7 @@ struct LibraryTests {
                     ("read-uncommitted", "no-locks", 4), ("read-uncommitted", "invents", 4),
                     ("repeatable-read", "none", 4),
                     ("read-uncommitted", "skips", 5), ("read-uncommitted", "never-undoes", 5),
+                    ("read-uncommitted", "rewrites", 5),
                 ]))
     func dirtyReads(promise: String, way: String, status: Int32) async throws {
         let run = try await OwnSystem.run(

@@ -16,6 +16,8 @@ def transact(message):
         if action == "r":
             may_lie = len(own) > 3 and key not in written and len(request["txn"]) <= 4
             lies = {"invents": [*own, 7], "skips": own[1:]} if may_lie else {}
+            if way == "rewrites" and len(own) > 12:
+                own[0] = own[1]
             answers.append([action, key, lies.get(way, list(own))])
             yield
         elif way == "no-locks" or writers.setdefault(key, message) is message:
