@@ -24,7 +24,7 @@ final class ClientLinks: @unchecked Sendable {  // confined to the loop
         var deferred: [Event]?
     }
 
-    /// When a client that is cut off from a server learns that it can't connect.
+    /// When a client learns that it couldn't connect to a server.
     private struct Dismissal {
         var due: UInt64
         var place: Int
@@ -154,12 +154,10 @@ final class ClientLinks: @unchecked Sendable {  // confined to the loop
 
     private func connect(_ place: Int, _ server: Int) -> ServerConnection? {
         isUsed[server] = true
+        // The client will take all its requests to that server for unsent, so none may be sent until it has heard.
+        guard !refusals.contains(where: { $0.place == place && $0.server == server }) else { return nil }
         guard !seats[place].cutOff[server] else {
-            if !refusals.contains(where: { $0.place == place && $0.server == server }) {
-                let due = MonotonicClock.now() + Self.connectTimeout
-                refusals.append(Dismissal(due: due, place: place, server: server))
-                nextDeadline = min(nextDeadline, due)
-            }
+            refuse(place, server, after: Self.connectTimeout)
             return nil
         }
         let node = NodeID(UInt32(server))
@@ -185,11 +183,15 @@ final class ClientLinks: @unchecked Sendable {  // confined to the loop
         } catch {
             note(Bytes("(no connection: \(error))"), of: server)
             // Reported later, so that a client isn't stepped from within its own step.
-            loop.perform { [self] in
-                if !isStopped { report(place, .unreachable(node)) }
-            }
+            refuse(place, server, after: 0)
             return nil
         }
+    }
+
+    private func refuse(_ place: Int, _ server: Int, after nanoseconds: UInt64) {
+        let due = MonotonicClock.now() + nanoseconds
+        refusals.append(Dismissal(due: due, place: place, server: server))
+        nextDeadline = min(nextDeadline, due)
     }
 
     private func read(_ connection: ServerConnection, _ place: Int, _ server: Int) {
@@ -218,11 +220,11 @@ final class ClientLinks: @unchecked Sendable {  // confined to the loop
     }
 
     private func refuseConnections(_ now: UInt64) {
-        guard !refusals.isEmpty else { return }
-        let due = refusals.filter { $0.due <= now }
-        refusals.removeAll { $0.due <= now }
+        while let index = refusals.firstIndex(where: { $0.due <= now }) {
+            let refusal = refusals.remove(at: index)
+            report(refusal.place, .unreachable(NodeID(UInt32(refusal.server))))
+        }
         for refusal in refusals { nextDeadline = min(nextDeadline, refusal.due) }
-        for refusal in due { report(refusal.place, .unreachable(NodeID(UInt32(refusal.server)))) }
     }
 
     private func flush() {
