@@ -43,6 +43,7 @@ struct CommandRound {
         do {
             try play(factory, &outcome)
         } catch let error as RuntimeError {
+            findDeaths(among: nodes.incidents.filter { !$0.isReplaced })
             log.find("\(error)", as: .noService)
         }
         nodes.cluster.stop()

@@ -136,7 +136,10 @@ struct BankPlayer: Player {
         case (.balances(let pair), .array(let values)):
             guard values.count == 2, case .integer(let first) = values[0], case .integer(let second) = values[1],
                 first + second == 2 * Self.opening, possible[pair].contains(first)
-            else { return "account pair \(pair) holds \(values); the first can only hold \(possible[pair])" }
+            else {
+                let held = values.map(KeyValuePlayer.brief).joined(separator: " and ")
+                return "account pair \(pair) holds \(held); the first can only hold \(possible[pair])"
+            }
         // Aborted, so without effect; an audit reads again.
         case (.balances(let pair), .simple): unaudited?.append(pair)
         case (.open, .simple), (.transfer, .simple): break

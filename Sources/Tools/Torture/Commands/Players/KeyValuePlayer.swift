@@ -185,6 +185,7 @@ struct KeyValuePlayer: Player {
 
     /// Abbreviates a value to about 30 characters.
     static func brief(_ value: RESPValue) -> String {
+        if case .integer(let number) = value { return "\(number)" }
         guard case .bulk(let bytes) = value else { return "\(value)".prefix(120).description }
         let shown = bytes[0..<min(16, bytes.count)].array.map { byte in
             (0x20...0x7E).contains(byte) ? String(UnicodeScalar(byte)) : "\\x" + String(byte, radix: 16)
