@@ -26,6 +26,16 @@ extension EpisodeWriter {
         add(.restart(nodes))
     }
 
+    /// Takes the leader out. It may first get writes that no other node has, and that it must give up later.
+    private mutating func depose() {
+        guard !crashes.isEmpty, setting.mostDown >= setting.nodes, random.chance(0.3) else { return stop([leader]) }
+        let others = followers()
+        stop(others, by: crashes)
+        wait(10...200)
+        stop([leader])
+        release(others)
+    }
+
     mutating func brief() {
         stop([random.chance(0.5) ? leader : random.pick(all)])
         wait(10...600)
@@ -33,22 +43,44 @@ extension EpisodeWriter {
 
     mutating func failover() {
         let former = leader
-        stop([former])
+        depose()
         awaitService(100...1_200)
-        if random.chance(0.7) { handOver(to: former) }
+        guard random.chance(0.7) else { return }
+        // It must find on its disk what it has corrected in memory.
+        if !crashes.isEmpty, random.chance(0.5) {
+            release([former])
+            awaitService(100...600)
+            crashAndRestart([former])
+        }
+        handOver(to: former)
     }
 
     mutating func laggard() {
-        let node = followers()[0]
-        stop([node], by: crashes.isEmpty ? nil : crashes)
+        let node = random.chance(0.3) ? leader : followers()[0]
+        if node == leader { depose() } else { stop([node]) }
         awaitService(800...3_000)
         release([node])
-        // It may die while it catches up, or just after that.
-        for _ in 0..<(crashes.isEmpty ? 0 : random.pick([0, 0, 1, 2, 3])) {
-            wait(for: .up, 40...1_200)
-            crashAndRestart([node])
+        // It may be struck while it catches up, or just after that.
+        for _ in 0..<random.pick([0, 1, 1, 2, 3]) {
+            wait(for: .up, 10...800)
+            stop([node], by: crashes.isEmpty || random.chance(0.2) ? nil : crashes)
+            if state.dead.isEmpty { wait(failovers: 0.1...1) }
+            release([node])
         }
         handOver(to: node)
+    }
+
+    mutating func flapping() {
+        let node = followers()[0]
+        for turn in 0..<4 + random.below(6) {
+            stop([node], by: crashes)
+            // The longer it is out, the more it has to write when it is back.
+            if random.chance(turn == 0 ? 0.8 : 0.2) { awaitService(500...2_000) }
+            release([node])
+            wait(for: .up, 5...200)
+        }
+        // A new leader would rescue a node that the present one has given up.
+        if random.chance(0.4) { handOver(to: node) }
     }
 
     mutating func blackout() {
@@ -81,7 +113,7 @@ extension EpisodeWriter {
 
     mutating func chase() {
         var former = leader
-        stop([former])
+        depose()
         for _ in 0...random.below(3) {
             awaitElection()
             let voters = free.filter { $0 != leader }
@@ -137,6 +169,35 @@ extension EpisodeWriter {
         release([rival])
         expect(leader: former)
         awaitService(200...600)
+    }
+
+    mutating func darkElection() {
+        let former = leader
+        let others = followers()
+        stop([former], by: stops == [.powerOff] ? nil : stops.filter { $0 != .powerOff })
+        wait(failovers: 0.05...1)
+        stop(others, by: [.powerOff])
+        release([former] + others.prefix(setting.nodes - minority - 1))
+        awaitService(100...400)
+        stop([former])
+        release(others)
+        awaitService(200...600)
+    }
+
+    mutating func lateNews() {
+        let election = min(2_000, Int(setting.recoveries.electionNanoseconds / 1_000_000))
+        let links = all.flatMap { sender in all.filter { $0 != sender }.map { (from: sender, to: $0) } }
+        for link in random.shuffled(links).prefix(2 + random.below(4)) {
+            add(.delay(link.from, link.to, milliseconds: election * random.pick([2, 5, 10, 15, 25]) / 10))
+        }
+        if !stops.isEmpty, random.chance(0.7) {
+            wait(failovers: 0.1...1)
+            stop([leader], by: stops == [.partition] ? nil : stops.filter { $0 != .partition })
+            wait(failovers: 0.1...2)
+            add(.resume(all))
+            add(.restart(all))
+        }
+        wait(failovers: 3...8)
     }
 
     mutating func fading() {

@@ -12,6 +12,7 @@ struct EpisodeWriter {
         /// Whether the nodes say who leads.
         var showsLeader: Bool
         var recoveries = Recoveries()
+        var hasSlowLinks = false
         /// The clients that a partition cuts off together with its nodes.
         var cutClients: [Int] = []
         var leaseNanoseconds: UInt64 = 0

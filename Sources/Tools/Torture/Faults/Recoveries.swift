@@ -35,10 +35,18 @@ struct Recoveries: Sendable {
 
     var seemsToLackFailover: Bool { !hasFailedOver && misses.filter(\.key.hitsLeader).values.reduce(0, +) >= 2 }
 
+    private var failovers: [UInt64] { waits.filter(\.key.hitsLeader).flatMap(\.value).sorted() }
+
     /// A usual wait for a failover.
     var failoverNanoseconds: UInt64 {
-        let all = waits.filter(\.key.hitsLeader).flatMap(\.value).sorted()
+        let all = failovers
         return all.isEmpty ? .milliseconds(500) : max(.milliseconds(100), all[all.count * 2 / 3])
+    }
+
+    /// About the time of an election. The longer waits include the timeouts of clients.
+    var electionNanoseconds: UInt64 {
+        let all = failovers
+        return all.isEmpty ? .milliseconds(150) : max(.milliseconds(30), all[all.count * 2 / 5])
     }
 
     /// The longest window of a round. A tenth of it is the longest wait under a fault.

@@ -6,8 +6,10 @@ enum Tactic: CaseIterable, Hashable {
     case brief
     /// The leader is out until the others serve, and may have to lead again.
     case failover
-    /// A follower misses many writes, catches up, and has to lead.
+    /// A node misses many writes, catches up, and has to lead.
     case laggard
+    /// A follower dies again and again while it catches up.
+    case flapping
     /// All nodes die at once. The leader may come back last.
     case blackout
     /// Only a bare majority gets some writes, and one node of it must hand them on.
@@ -18,6 +20,10 @@ enum Tactic: CaseIterable, Hashable {
     case sleeper
     /// Two leaders, which never hear of each other, take turns with the same followers.
     case rivals
+    /// The voters lose power during an election, and the former leader returns before the new one.
+    case darkElection
+    /// Some links are so slow that messages arrive in a later term.
+    case lateNews
     /// A leader hears the others later and later, and then they stop hearing it.
     case fading
     /// Some links fail in one direction, or are slow.
@@ -34,15 +40,21 @@ enum Tactic: CaseIterable, Hashable {
         let has = { (kinds: [FaultKind]) in kinds.contains(where: setting.kinds.contains) }
         let stops = setting.kinds.contains(where: \.takesNodeOut)
         let replicates = stops && setting.nodes >= 3
+        let crashes = setting.kinds.contains(where: \.isCrash)
+        // Only slow links leave the time for a fault between two messages of an election.
+        let race = setting.hasSlowLinks ? 8 : 3
         switch self {
         case .brief: return stops ? 1 : 0
         case .walk: return stops ? 2 : 0
         case .laggard: return replicates ? 1 : 0
         case .failover, .bareMajority: return replicates ? 3 : 0
-        case .chase: return replicates ? 5 : 0
-        case .blackout: return setting.kinds.contains(where: \.isCrash) ? 3 : 0
+        case .flapping: return replicates && crashes ? 1 : 0
+        case .chase: return replicates ? race : 0
+        case .blackout: return crashes ? 3 : 0
         case .sleeper: return replicates && has([.pause]) ? 2 : 0
-        case .rivals: return replicates && has([.pause, .partition]) && 2 * setting.mostDown > setting.nodes ? 5 : 0
+        case .rivals: return replicates && has([.pause, .partition]) && 2 * setting.mostDown > setting.nodes ? race : 0
+        case .darkElection: return replicates && has([.powerOff]) && setting.mostDown >= setting.nodes ? 2 : 0
+        case .lateNews: return setting.nodes >= 3 && has([.delay]) ? 2 : 0
         case .fading: return setting.nodes >= 3 && has([.delay]) ? 1 : 0
         case .badLinks: return has([.oneWay, .delay]) ? 2 : 0
         case .holder: return has([.holder]) ? 1 : 0
@@ -61,6 +73,9 @@ enum Tactic: CaseIterable, Hashable {
         case .chase: writer.chase()
         case .sleeper: writer.sleeper()
         case .rivals: writer.rivals()
+        case .flapping: writer.flapping()
+        case .darkElection: writer.darkElection()
+        case .lateNews: writer.lateNews()
         case .fading: writer.fading()
         case .badLinks: writer.badLinks()
         case .walk: writer.walk(followsEvents: true)

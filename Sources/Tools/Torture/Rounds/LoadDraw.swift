@@ -11,7 +11,8 @@ struct LoadDraw {
     let given: Round.Flags
     /// The latency of the fastest round so far; nil before the first has ended.
     var medianNanoseconds: UInt64?
-    var allowsSlowLinks = true
+    /// The longest round trip of the links; 0 if they mustn't be slow.
+    var mostRoundTripMilliseconds = 0
     var allowsSlowSyncs = false
     /// It grows if the system has been too slow for it.
     var leastTimeoutMilliseconds = 300
@@ -19,7 +20,8 @@ struct LoadDraw {
     /// The flags of a load. The plan may refuse them.
     func flags(pausingHolder: Bool, _ random: inout SeededGenerator) -> Round.Flags {
         var drawn = users(&random)
-        let roundTrip = allowsSlowLinks && plain.nodes > 1 && random.chance(0.5) ? random.pick([4, 10, 20]) : 0
+        let isSlow = plain.nodes > 1 && random.chance(0.55)
+        let roundTrip = isSlow ? min(mostRoundTripMilliseconds, random.pick([4, 12, 20, 28, 28])) : 0
         if roundTrip > 0 {
             drawn[.rtt] = ["\(roundTrip)ms"]
             if random.chance(0.5) { drawn[.jitter] = ["\(roundTrip / 4)ms"] }
@@ -33,12 +35,12 @@ struct LoadDraw {
         let mayBeShort = service.profile.overwrites != nil && !service.hasHolders
         drawn[.timeout] = ["\(random.chance(0.7) && mayBeShort ? short : max(short, 2_000))ms"]
         if service.hasHolders {
-            drawn[.keyCount] = [random.pick(pausingHolder ? ["1", "2"] : ["2", "8"])]
+            drawn[.keyCount] = [random.pick(pausingHolder ? ["1", "2"] : ["2", "3"])]
             drawn[.hold] = [random.pick(["1ms", "5ms", "20ms"])]
             drawn[.lease] = [pausingHolder ? random.pick(["300ms", "1s"]) : random.pick(["2s", "4s"])]
         } else if service.profile.overwrites != nil {
             drawn[.keyCount] = [random.pick(["4", "16", "200", "200"])]
-            if random.chance(0.25) { drawn[.inFlight] = ["3"] }
+            if random.chance(roundTrip > 10 ? 0.6 : 0.25) { drawn[.inFlight] = ["3"] }
         }
         return drawn.filter { $0.key.matters(to: plain) }.merging(given) { $1 }
     }
@@ -49,6 +51,11 @@ struct LoadDraw {
             .clients: ["12"], .think: ["exponential:4ms"], .mix: [mix(&random, readShare: 30, chance: 0.8)],
             .keyCount: [random.pick(["200", "1000"])],
         ]
+        if mostRoundTripMilliseconds >= 12, plain.nodes > 1, random.chance(0.4) {
+            drawn[.rtt] = ["12ms"]
+            drawn[.inFlight] = ["3"]
+        }
+        if allowsSlowSyncs, random.chance(0.4) { drawn[.syncLatency] = [random.pick(["2ms", "5ms"])] }
         drawn[.timeout] = [
             "\(max(1_000, 3 * leastTimeoutMilliseconds, 100 * Int((medianNanoseconds ?? 0) / 1_000_000)))ms"
         ]
@@ -66,7 +73,9 @@ struct LoadDraw {
             return [.clients: ["\(2 * count)"], .mix: [mix], .think: [think]]
         }
         // A client that only reads isn't held up by a write that a deposed leader can't finish.
-        return [.population: ["\(count) mix \(read) think \(think)", "\(count + 1) mix \(mix) think \(think)"]]
+        // Under few writes, a node that is behind stays so for longer.
+        let writersThink = random.chance(0.25) ? "exponential:60ms" : think
+        return [.population: ["\(count) mix \(read) think \(think)", "\(count + 1) mix \(mix) think \(writersThink)"]]
     }
 
     /// Each round leaves some kinds out, as in swarm testing (Groce et al., ISSTA 2012).

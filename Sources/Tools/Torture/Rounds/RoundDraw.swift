@@ -44,28 +44,31 @@ struct RoundDraw {
         let general = kinds.filter(FaultKind.general.contains)
         let isTurn = (count + subject.place) % Self.commandPeriod == 6 && !options.isUniform
         if subject.hasPlayers, isTurn || general.isEmpty { return try commandRound(with: kinds) }
-        load.allowsSlowLinks = count > 1 && kinds.contains(.delay)
-        let crashes = general.filter(\.isCrash)
+        // An election takes several round trips, which must fit into its timeout.
+        let bearable = Int(recoveries.electionNanoseconds / .milliseconds(6))
+        load.mostRoundTripMilliseconds = count > 1 && kinds.contains(.delay) ? bearable : 0
+        let stops = general.filter(\.takesNodeOut)
         let isStore = subject.entry.service.profile.overwrites != nil
-        let isBulk = count % Self.bulkPeriod == 3 && isStore && !crashes.isEmpty && !options.isUniform
-        let own = options.isUniform ? general.filter { $0 != .holder } : isBulk ? crashes : swarm(from: general)
+        let isBulk = count % Self.bulkPeriod == 3 && isStore && !stops.isEmpty && !options.isUniform
+        let own = options.isUniform ? general.filter { $0 != .holder } : isBulk ? stops : swarm(from: general)
         load.allowsSlowSyncs = own.contains(.powerOff) && hasCutPower && slowSyncBalance > -2
         // A round must use its first kind, which most tactics may have no use for.
-        var opening: Tactic? = isBulk ? .laggard : nil
+        var opening: Tactic? = isBulk ? random.pick([.laggard, .flapping]) : nil
         if own.first == .oneWay { opening = .badLinks }
-        if own.first == .delay { opening = random.pick([.badLinks, .fading]) }
+        if own.first == .delay { opening = random.pick([.badLinks, .fading, .lateNews]) }
         for _ in 0..<(options.isUniform ? 0 : 12) {
             let flags = isBulk ? load.bulkFlags(&random) : load.flags(pausingHolder: own == [.holder], &random)
             // Some operations exclude each other, and some systems take no slow links.
-            if let round = try? withFaults(Round(system: variant(), flags: flags), of: own, opening: opening) {
-                return round
-            }
+            let bare = Round(system: variant(), flags: flags)
+            guard var round = try? withFaults(bare, of: own, opening: opening) else { continue }
+            // Further faults could repair what the first episode has broken.
+            if isBulk { round.episodes = Array(round.episodes.prefix(1)) }
+            return round
         }
         return try withFaults(Round(system: subject.name, flags: subject.flags), of: own)
     }
 
     mutating func shortRound(of kind: FaultKind) throws -> Round {
-
         guard FaultKind.general.contains(kind) else { return try commandRound(with: [kind]) }
         load.allowsSlowSyncs = false
         let drawn = Round(system: subject.name, flags: load.flags(pausingHolder: kind == .holder, &random))
@@ -180,6 +183,7 @@ struct RoundDraw {
         var setting = EpisodeWriter.Setting(
             nodes: plan.nodes, kinds: kinds, mostDown: subject.tolerance.mostDown, showsLeader: showsLeader,
             recoveries: recoveries, leaseNanoseconds: plan.workload.leaseNanoseconds)
+        setting.hasSlowLinks = round.flags[.rtt]?.first.flatMap { Quantity.duration($0) } ?? 0 > .milliseconds(10)
         if kinds == [.holder] {
             round.episodes = [[FaultStep(cue: .atOnce, action: .killHolder)]]
             setting.killsHolders = (try? round.plan(in: options.catalogue)) != nil
