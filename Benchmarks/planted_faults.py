@@ -12,10 +12,11 @@ import time
 SYSTEMS = ["raft", "zab", "multi-paxos", "raft-lock", "2pc"]
 # These faults lie in code that runs only with an option.
 OPTIONS = {
-    "lease-from-reply": "[reads=lease]",
-    "vote-without-stickiness": "[reads=lease]",
-    "sync-without-quorum": "[reads=sync]",
-    "read-without-quorum": "[reads=read-index]",
+    ("raft", "lease-from-reply"): "[reads=lease]",
+    ("raft", "vote-without-stickiness"): "[reads=lease]",
+    ("zab", "sync-without-quorum"): "[reads=sync]",
+    ("multi-paxos", "read-without-quorum"): "[reads=read-index]",
+    ("multi-paxos", "read-overtakes-write"): "[reads=read-index]",
 }
 # These lie in code that runs only when an operator changes the members or moves the leader.
 UNREACHABLE = {
@@ -36,7 +37,8 @@ def planted_faults(program: str, system: str) -> list[str]:
 
 def seconds_to_find(program: str, system: str, fault: str, flags: list[str]) -> float | None:
     with tempfile.TemporaryDirectory() as folder:
-        command = [program, "torture", system + OPTIONS.get(fault, ""), "--mutation", fault, "--shrink", "0s"]
+        variant = system + OPTIONS.get((system, fault), "")
+        command = [program, "torture", variant, "--mutation", fault, "--shrink", "0s"]
         start = time.monotonic()
         result = subprocess.run([*command, *flags, "-o", folder], capture_output=True, text=True, check=False)
         if result.returncode not in (FOUND, *NOT_FOUND):
