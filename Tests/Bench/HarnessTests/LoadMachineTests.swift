@@ -108,6 +108,14 @@ struct LoadMachineTests {
         #expect(bench.phases == ["window 0", "drain 100", "rest 270"])
     }
 
+    @Test("a drain that has timed out shortens the next one, except in overtime", arguments: [false, true])
+    func drainAfterTimeout(isOvertime: Bool) throws {
+        let bench = try Bench()
+        if isOvertime { bench.load.recorder.beginOvertime() }
+        bench.run { _, _ in nil }
+        #expect(bench.load.drainNanoseconds == .milliseconds(isOvertime ? 170 : 100))
+    }
+
     @Test("the window ends with the last of the wanted requests", arguments: [true, false])
     func requests(isClosed: Bool) throws {
         let bench = try Bench {

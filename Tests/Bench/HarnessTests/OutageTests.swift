@@ -52,6 +52,24 @@ struct OutageTests {
         return record
     }
 
+    @Test("after the window, a refusal shows service only for a kind that was refused before the faults too")
+    func refusalsInOvertime() throws {
+        let kinds = ["transfer", "overdraft"]
+        var recorder = LoadRecorder(clients: 1, kinds: kinds)
+        recorder.availability = AvailabilityLedger(try RecordExamples.record().plan, kinds: kinds)
+        recorder.beginWindow(at: 0, nanoseconds: .seconds(1))
+        recorder.ended(kind: 0, client: 0, ending: .answered, intended: 1, sent: 1, received: 2)
+        recorder.ended(kind: 1, client: 0, ending: .declined, intended: 3, sent: 3, received: 4)
+        recorder.closeAccounts()
+        recorder.beginOvertime()
+        recorder.beginWindow(at: .seconds(3), nanoseconds: 0)
+        let time = UInt64.seconds(2)
+        for kind in kinds.indices {
+            recorder.ended(kind: kind, client: 0, ending: .declined, intended: time, sent: time, received: time + 1)
+        }
+        #expect(recorder.overtime?.mapValues(\.answered) == ["overdraft": 1])
+    }
+
     @Test("availability doesn't depend on how clients wait", arguments: Habit.allCases, [false, true])
     func availability(habit: Habit, isOpen: Bool) throws {
         let record = try record(habit, isOpen: isOpen, seconds: 4)

@@ -138,8 +138,10 @@ extension LoadMachine {
         }
         for arrival in open.close() { drop(arrival, at: now, runtime) }
         recorder.closeAccounts()
-        // After one drain has timed out, wait less after later turns.
-        if now >= drainDeadline { drainNanoseconds = min(drainNanoseconds, max(turnNanoseconds, .milliseconds(50))) }
+        // After one drain has timed out, wait less after later turns. Overtime needs the end of every operation.
+        if now >= drainDeadline, recorder.overtime == nil {
+            drainNanoseconds = min(drainNanoseconds, max(turnNanoseconds, .milliseconds(50)))
+        }
         return enter(.rest)
     }
 }

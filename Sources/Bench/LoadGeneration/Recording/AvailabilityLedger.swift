@@ -83,6 +83,12 @@ package struct AvailabilityLedger {
         return period.cells.suffix(isCut ? 1 : 2).contains(where: \.hasServedWrite)
     }
 
+    /// The kinds that a declined operation serves too, such as transfers that must be refused.
+    var kindsServedByRefusals: Set<Int> {
+        let others = silencesByKind.indices.filter { silencesByKind[$0].expectsUsefulAnswers }.map { $0 % kinds.count }
+        return Set(kinds.indices).subtracting(others)
+    }
+
     /// Whether an operation that ends in this way serves its user. A declined one does only if the load gets no others.
     private func serves(_ ending: Ending) -> Bool {
         switch ending {

@@ -16,6 +16,9 @@ package struct KindSilences: Sendable, Codable {
         self.side = side
     }
 
+    /// Whether the load mostly got useful answers before the first fault.
+    var expectsUsefulAnswers: Bool { usefulLead > 0 }
+
     /// Records the end of an operation. A declined one counts as served only if the load mostly gets such answers.
     mutating func note(_ ending: Ending, after wait: Range<UInt64>, isAfterFault: Bool) {
         isTried = true
@@ -23,7 +26,7 @@ package struct KindSilences: Sendable, Codable {
         case .answered: if !isAfterFault { usefulLead += 1 }
         case .declined:
             if !isAfterFault { usefulLead -= 1 }
-            if usefulLead > 0 { return silences.fail(after: wait) }
+            if expectsUsefulAnswers { return silences.fail(after: wait) }
         case .failed, .indeterminate: return silences.fail(after: wait)
         }
         _ = silences.serve(after: wait)

@@ -49,6 +49,8 @@ package struct LoadRecorder {
     var setbacks: PartialOutages?
     /// The operations of each kind that have ended in turns after the last window; nil before those.
     private(set) var overtime: [String: OvertimeCount]?
+    /// The kinds whose declined operations count as answers there.
+    private var servedByRefusals: Set<Int> = []
     package var windowStart = UInt64.max { willSet { endBurst() } }
     package var windowEnd = UInt64.max { willSet { endBurst() } }
     /// Whether operations that end now belong to the current turn. False once the turn's unfinished operations have
@@ -74,6 +76,7 @@ package struct LoadRecorder {
     }
 
     mutating func beginOvertime() {
+        if let availability { servedByRefusals = availability.kindsServedByRefusals }
         availability = nil
         overtime = overtime ?? [:]
     }
@@ -240,7 +243,8 @@ package struct LoadRecorder {
                 silences?.outlast(wait)
             }
             guard isCounted else {
-                if case .answered = ending { overtime?[names[kind], default: OvertimeCount()].answered += 1 }
+                if case .declined = ending, !servedByRefusals.contains(kind) { return }
+                overtime?[names[kind], default: OvertimeCount()].answered += 1
                 return
             }
             kinds[kind].completed &+= 1
