@@ -13,7 +13,8 @@ struct LoadDraw {
     var medianNanoseconds: UInt64?
     /// The longest round trip of the links; 0 if they mustn't be slow.
     var mostRoundTripMilliseconds = 0
-    var allowsSlowSyncs = false
+    /// The same for the delay of a sync.
+    var mostSyncMilliseconds = 0
     /// It grows if the system has been too slow for it.
     var leastTimeoutMilliseconds = 300
 
@@ -27,7 +28,7 @@ struct LoadDraw {
             if random.chance(0.5) { drawn[.jitter] = ["\(roundTrip / 4)ms"] }
         }
         // A slow sync widens the moment in which a node may have said more than its disk knows.
-        let sync = allowsSlowSyncs && random.chance(0.6) ? random.pick([5, 10, 20]) : 0
+        let sync = random.chance(0.7) ? min(mostSyncMilliseconds, random.pick([5, 10, 20])) : 0
         if sync > 0 { drawn[.syncLatency] = ["\(sync)ms"] }
         let median = Int((medianNanoseconds ?? .milliseconds(50)) / 1_000_000)
         let short = max(leastTimeoutMilliseconds, 15 * roundTrip + 30 * (median + sync)) / 100 * 100
@@ -55,7 +56,8 @@ struct LoadDraw {
             drawn[.rtt] = ["12ms"]
             drawn[.inFlight] = ["3"]
         }
-        if allowsSlowSyncs, random.chance(0.4) { drawn[.syncLatency] = [random.pick(["2ms", "5ms"])] }
+        let sync = random.chance(0.4) ? min(mostSyncMilliseconds, random.pick([2, 5])) : 0
+        if sync > 0 { drawn[.syncLatency] = ["\(sync)ms"] }
         drawn[.timeout] = [
             "\(max(1_000, 3 * leastTimeoutMilliseconds, 100 * Int((medianNanoseconds ?? 0) / 1_000_000)))ms"
         ]

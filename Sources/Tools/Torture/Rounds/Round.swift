@@ -21,6 +21,9 @@ struct Round: Sendable {
     /// The faults without their endings.
     var strikes: Int { steps.count { !$0.action.isEnding } }
 
+    /// The value of a flag that takes a time; nil if the round doesn't set it.
+    func duration(of setting: TrialSetting) -> UInt64? { flags[setting]?.first.flatMap { Quantity.duration($0) } }
+
     private var fields: [(field: TrialSetting, values: [String])] {
         let hasLetters = steps.contains { $0.cue.leaderLetter != nil }
         var all = flags
@@ -55,7 +58,7 @@ struct Round: Sendable {
         for (setting, least) in [
             (TrialSetting.timeout, UInt64.seconds(2)), (.duration, FaultCue.usualWindowNanoseconds),
         ] {
-            guard let own = flags[setting]?.first.flatMap({ Quantity.duration($0) }), own < least else { continue }
+            guard let own = duration(of: setting), own < least else { continue }
             round.flags[setting] = [DurationText.write(least)]
         }
         return round
@@ -75,6 +78,8 @@ struct RoundOutcome: Sendable {
     /// Why the round isn't proved, if the system may be to blame.
     var doubt: String?
     var error: (any Error)?
+    /// The time from the start of its servers to its verdict.
+    var nanoseconds: UInt64 = 0
     var isProved = false
     var isCancelled = false
     var wasStarved = false

@@ -24,8 +24,7 @@ struct RoundDraw {
     private var hasWaitedLong = false
     /// Whether a loss of power has worked. Syncs can then be held, and made slow too.
     private var hasCutPower = false
-    /// The rounds with slow syncs that were proved correct, less the others. A system may be too slow with them.
-    private var slowSyncBalance = 0
+    private var syncs = SyncAllowance()
     /// Whether only clients have links to the nodes.
     private(set) var hasIndependentNodes: Bool
 
@@ -51,7 +50,7 @@ struct RoundDraw {
         let isStore = subject.entry.service.profile.overwrites != nil
         let isBulk = count % Self.bulkPeriod == 3 && isStore && !stops.isEmpty && !options.isUniform
         let own = options.isUniform ? general.filter { $0 != .holder } : isBulk ? stops : swarm(from: general)
-        load.allowsSlowSyncs = own.contains(.powerOff) && hasCutPower && slowSyncBalance > -2
+        load.mostSyncMilliseconds = own.contains(.powerOff) && hasCutPower ? syncs.milliseconds : 0
         // A round must use its first kind, which most tactics may have no use for.
         var opening: Tactic? = isBulk ? random.pick([.laggard, .flapping]) : nil
         if own.first == .oneWay { opening = .badLinks }
@@ -70,7 +69,7 @@ struct RoundDraw {
 
     mutating func shortRound(of kind: FaultKind) throws -> Round {
         guard FaultKind.general.contains(kind) else { return try commandRound(with: [kind]) }
-        load.allowsSlowSyncs = false
+        load.mostSyncMilliseconds = 0
         let drawn = Round(system: subject.name, flags: load.flags(pausingHolder: kind == .holder, &random))
         let plain = Round(system: subject.name, flags: subject.flags)
         var round = try (try? withFaults(drawn, of: [kind])) ?? withFaults(plain, of: [kind])
@@ -97,7 +96,10 @@ struct RoundDraw {
         if outcome.error != nil || outcome.defect?.kind == .noService {
             load.leastTimeoutMilliseconds = min(2_000, load.leastTimeoutMilliseconds + 200)
         }
-        if outcome.round.flags[.syncLatency] != nil { slowSyncBalance += outcome.isProved ? 1 : -1 }
+        if let delay = outcome.round.duration(of: .syncLatency) {
+            syncs.note(
+                milliseconds: Int(delay / 1_000_000), roundNanoseconds: outcome.nanoseconds, isProved: outcome.isProved)
+        }
         guard let record = outcome.record else { return }
         if outcome.isProved, outcome.faults.contains(where: { $0.form?.powerLoss != nil }) { hasCutPower = true }
         var records = outcome.faults[...]
@@ -183,7 +185,7 @@ struct RoundDraw {
         var setting = EpisodeWriter.Setting(
             nodes: plan.nodes, kinds: kinds, mostDown: subject.tolerance.mostDown, showsLeader: showsLeader,
             recoveries: recoveries, leaseNanoseconds: plan.workload.leaseNanoseconds)
-        setting.hasSlowLinks = round.flags[.rtt]?.first.flatMap { Quantity.duration($0) } ?? 0 > .milliseconds(10)
+        setting.hasSlowLinks = round.duration(of: .rtt) ?? 0 > .milliseconds(10)
         if kinds == [.holder] {
             round.episodes = [[FaultStep(cue: .atOnce, action: .killHolder)]]
             setting.killsHolders = (try? round.plan(in: options.catalogue)) != nil

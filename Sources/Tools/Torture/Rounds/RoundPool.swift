@@ -84,6 +84,7 @@ final class RoundPool {
         for (place, job) in jobs.enumerated() {
             guard var outcome = job.outcome.withLock({ $0 }) else { continue }
             jobs.remove(at: place)
+            outcome.nanoseconds = MonotonicClock.now() - job.began
             outcome.hadCompany = job.hasCompany.load(ordering: .relaxed)
             let isDiskFull = FullDisk.words(about: scheduler.environment.dataFolder) != nil
             if gauge.starvedAt > job.began || isDiskFull { outcome.wasStarved = true }

@@ -90,6 +90,18 @@ struct FaultSearchTests {
         #expect(account.gap(needing: [.kill, .pause], changeOfLeader: false) == "pause never landed: it escaped")
     }
 
+    @Test("syncs get slower only while rounds stay short")
+    func slowSyncs() {
+        var allowance = SyncAllowance()
+        #expect(allowance.milliseconds == 2)
+        allowance.note(milliseconds: 2, roundNanoseconds: 5_000_000_000, isProved: true)
+        #expect(allowance.milliseconds == 10)
+        allowance.note(milliseconds: 10, roundNanoseconds: 50_000_000_000, isProved: true)
+        #expect(allowance.milliseconds == 5)
+        for _ in 0..<4 { allowance.note(milliseconds: 5, roundNanoseconds: 1, isProved: false) }
+        #expect(allowance.milliseconds == 0)
+    }
+
     private struct StartFailure: Error { let text: String }
 
     @Test(
