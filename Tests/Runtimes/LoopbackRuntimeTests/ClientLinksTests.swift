@@ -12,7 +12,7 @@ struct ClientLinksTests {
         let (listener, address) = try Socket.listen(on: .anyLoopback)
         defer { close(listener) }
         let loop = try EventLoop(label: "test.links")
-        defer { loop.stop() }
+        defer { loop.perform { loop.stop() } }
         let links = ClientLinks(loop: loop, addresses: [address], takesNotices: false)
         let connects: [Bool] = await withCheckedContinuation { continuation in
             loop.perform {
