@@ -99,8 +99,9 @@ struct CompareTests {
                 #expect(run.status == 5, "\(run.testDescription)")
             }
             let single = try await Command.run(["compare", "r/one", "r/two", "--allow-debug"], in: folder)
-            #expect(
-                single.status == 5 && single.output.contains("run with --repetitions 10"), "\(single.testDescription)")
+            // On a busy machine, the noise is the first reason.
+            let hasReason = single.output.contains(/run with --repetitions 10|noisy host/)
+            #expect(single.status == 5 && hasReason, "\(single.testDescription)")
             #expect(single.output.contains("throughput"))
             let same = try await Command.run(["compare", "r/one", "r/../r/one"], in: folder)
             same.expect(status: 64, error: "can't be compared with itself")

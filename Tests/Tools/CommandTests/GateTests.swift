@@ -198,11 +198,11 @@ struct GateTests {
             // A busy machine makes the result inconclusive, but the report still has the difference.
             let slowed = try await gate("git:HEAD")
             #expect(slowed.status == 3 || isDisturbed(slowed), "\(slowed.testDescription)")
-            #expect(slowed.output.contains(", beyond the margin of 50 %"), "\(slowed.testDescription)")
+            #expect(slowed.output.contains(/−\d+ %:? .*worse/), "\(slowed.testDescription)")
             let report = repository.folder.appendingPathComponent("out/this-change/comparison.md").path
             #expect(FileManager.default.fileExists(atPath: report))
             let unchanged = try await gate("git:HEAD~1")
-            #expect(!unchanged.output.contains(", beyond the margin"), "\(unchanged.testDescription)")
+            #expect(!unchanged.output.contains(": worse"), "\(unchanged.testDescription)")
             #expect(unchanged.status == 0 || isDisturbed(unchanged), "\(unchanged.testDescription)")
         }
     }
