@@ -67,13 +67,17 @@ public struct BankJudge: HistoryJudge {
         switch (operation, completion) {
         case (.transfer(let id, let from, let to, let count, let amount), _):
             let outcome = Self.outcome(completion)
-            if outcome == .committed, BankOperationKind(operation) != .local {
-                halfDone.move(amount * Int64(count), from: sent, to: received)
-            }
             let transfer = TransferRecord(
                 transaction: id, from: from, to: to, receivers: count, amount: amount, outcome: outcome,
                 client: UInt16(truncatingIfNeeded: user), invokedNanoseconds: sent,
                 returnedNanoseconds: outcome == .indeterminate ? .max : received)
+            if SecondTries.includes(transfer), !final.contains(nil) {
+                others += 1
+                return refusals.secondTries.record(transfer, isRefused: Self.lacksFunds(completion))
+            }
+            if outcome == .committed, BankOperationKind(operation) != .local {
+                halfDone.move(amount * Int64(count), from: sent, to: received)
+            }
             funds.record(transfer, completion)
             if case .answered(.aborted(let reason)) = completion, let openedAt, sent >= openedAt {
                 refusals.record(transfer, abortedFor: reason)
@@ -135,6 +139,22 @@ public struct BankJudge: HistoryJudge {
         }
     }
 
+    private static func lacksFunds(_ completion: Completion<BankResult>) -> Bool {
+        if case .answered(.aborted(.insufficientFunds)) = completion { true } else { false }
+    }
+
+    /// The least that each account has after the load; nil unless all final balances are read.
+    ///
+    /// A transfer without an answer may still be done or undone.
+    private var finalFunds: [Int64]? {
+        var funds = final.compactMap { $0 }
+        guard isReady, funds.count == accounts else { return nil }
+        for transfer in transfers where transfer.outcome == .indeterminate && transfer.lastAccount < accounts {
+            transfer.forEachChange { funds[$0] &-= abs($1) }
+        }
+        return funds
+    }
+
     /// Returns true: the history can always be checked in pieces.
     public static func canSettle(options: WorkloadOptions, promise: TransactionPromise) -> Bool { true }
 
@@ -194,6 +214,7 @@ public struct BankJudge: HistoryJudge {
         }
         var refusals = refusals
         refusals.check(among: atomic.transfers.dropFirst(settledTransfers))
+        if let finalFunds { refusals.checkSecondTries(within: finalFunds) }
         let ofFunds = isReady ? [funds.verdict(final: self.final), refusals.verdict].compactMap { $0 } : []
         let atomicity = JudgedProperty(
             property: promise.atomicity.rawValue, verdict: atomicVerdict,
@@ -217,3 +238,7 @@ public struct BankJudge: HistoryJudge {
 }
 
 extension BankJudge: UserNamingJudge {}
+
+extension BankJudge: DoubtingJudge {
+    package var secondTries: [any Sendable] { finalFunds.map(refusals.secondTries.operations) ?? [] }
+}

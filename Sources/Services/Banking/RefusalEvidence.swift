@@ -5,7 +5,7 @@ import Verification
 ///
 /// A transfer may reserve the payer's money even if it aborts, and no promise says when money arrives. So a lack of
 /// funds is surely false only if the opening balance covers all that was ever asked of the account. It leaves a doubt
-/// if only overdue money explains it, at a time when nothing else was slow or failed.
+/// if only overdue money explains it, at a time when nothing else was slow or failed. See also ``SecondTries``.
 struct RefusalEvidence: Sendable {
     private struct Account {
         /// The sum of the transfers that it was asked to pay.
@@ -43,6 +43,7 @@ struct RefusalEvidence: Sendable {
     private var refused = 0
     private var violation: Counterexample?
     private var doubt: String?
+    var secondTries = SecondTries()
 
     init(opening: [Int64], promise: TransactionPromise) {
         self.opening = opening
@@ -63,8 +64,16 @@ struct RefusalEvidence: Sendable {
             return
         }
         refused += 1
-        guard reason == .noSuchAccount else { return refusals.append(transfer) }
-        object(to: transfer, "lost account: one that had been opened was said not to exist")
+        guard reason == .insufficientFunds else {
+            return object(to: transfer, "lost account: one that had been opened was said not to exist")
+        }
+        refusals.append(transfer)
+        secondTries.note(refusal: transfer)
+    }
+
+    /// - Parameter funds: the least that each account had after the load.
+    mutating func checkSecondTries(within funds: [Int64]) {
+        violation = violation ?? secondTries.falseRefusal(within: funds)
     }
 
     /// Checks the refusals so far, while no operation is in flight.

@@ -29,6 +29,12 @@ struct BankRefusalTests {
             }
         }
 
+        mutating func end(with balances: [Int64]) {
+            judge.record(
+                client: 0, user: 0, note: .balances(first: 0, count: 2), completion: .answered(.values(balances)),
+                sent: .seconds(4), received: .seconds(5))
+        }
+
         var verdict: String? {
             judge.verdicts(budgetNanoseconds: .seconds(60)).first { $0.property == "true-refusals" }?.verdict.word
         }
@@ -86,6 +92,33 @@ struct BankRefusalTests {
                 sent: 2 * time, received: 2 * time + 1)
         }
         #expect(history.verdict == (lies ? "violated" : nil))
+    }
+
+    @Test("a refusal that late money explains is tried again after the load", arguments: [false, true])
+    func secondTry(lies: Bool) throws {
+        var history = try History()
+        history.pay(10, .answered(.committed), at: 1)
+        history.pay(5, from: 1, .answered(.committed), at: 2)
+        history.pay(1, refused, at: 3)
+        #expect(history.judge.secondTries.isEmpty)
+        history.end(with: [500, 1_500])
+        let tries = history.judge.secondTries.compactMap { $0 as? BankOperation }
+        #expect(tries == [.transfer(id: 16 | 1 << 31, from: 0, to: 1, amount: 100)])
+        history.judge.record(
+            client: 0, user: 0, note: tries[0], completion: lies ? refused : .answered(.committed),
+            sent: .seconds(6), received: .seconds(7))
+        #expect(history.verdict == (lies ? "violated" : nil))
+        #expect(history.judge.verdicts(budgetNanoseconds: .seconds(60))[0].verdict == .correct)
+    }
+
+    @Test("money that a transfer without an answer may still take pays for no second try", arguments: [3, 4])
+    func secondTryBesideUnanswered(hundreds: Int) throws {
+        var history = try History()
+        history.pay(5, .answered(.committed), at: 1)
+        history.pay(hundreds, .indeterminate(.timedOut), at: 2)
+        history.pay(1, refused, at: 3)
+        history.end(with: [500, 1_500])
+        #expect(history.judge.secondTries.count == (hundreds == 3 ? 1 : 0))
     }
 
     @Test("money may arrive late, and much later near a failure", arguments: [false, true])

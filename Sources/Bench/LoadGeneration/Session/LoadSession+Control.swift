@@ -86,6 +86,17 @@ extension LoadSession {
         }
         read(plan.isJudged && share.generator == 0 ? service.prepare(.epilogue) : 0, retrying: insistsOnReads) {
             [unowned self] in
+            sendSecondTries()
+        }
+    }
+
+    /// Only their answers are evidence, so those that fail aren't sent a third time.
+    private func sendSecondTries() {
+        guard phase == .epilogue, plan.isUsersOwn, plan.isJudged, share.generator == 0, !scripts.lacksAnswers,
+            !isInterrupted
+        else { return awaitConvergence() }
+        scripts.run(count: service.prepare(.secondTries), mustSucceed: false) { [unowned self] _ in
+            scripts.forgetFailures()
             awaitConvergence()
         }
     }

@@ -14,6 +14,8 @@ final class ScriptRunner {
         case finalReads
         /// The judge sees the final state.
         case epilogue
+        /// Refused operations are sent again, if the judge doubts the refusals.
+        case secondTries
         /// Each key is written once more after faults.
         case rewrites
         /// The same clients read those keys, until they find the new values.
@@ -98,6 +100,9 @@ final class ScriptRunner {
         room = fullRoom
         advance()
     }
+
+    /// Leaves the latest script's failures out of ``lacksAnswers``.
+    func forgetFailures() { (isUnanswered, failedPlaces) = (false, []) }
 
     func abandon() { (underWay, unsent, repeated, onEnd) = ([:], 0..<0, [], nil) }
 

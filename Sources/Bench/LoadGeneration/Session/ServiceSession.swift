@@ -221,7 +221,8 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         }
         var ending = ProvidedService.ending(of: completion)
         if isRemoval { return session.cleanup?.ended(id, ending) ?? () }
-        if session.phase == .epilogue, case .answered(let result) = completion, ProvidedService.isAborted(result) {
+        let mustCommit = session.phase == .epilogue && part != .secondTries
+        if mustCommit, case .answered(let result) = completion, ProvidedService.isAborted(result) {
             ending = .failed(.overloaded)
         }
         // Most promises allow an old value for a while, so the read is repeated.
@@ -260,9 +261,15 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
             case .pins: ProvidedService.Source.pins(options: plan.workload)
             case .finalReads: ProvidedService.Source.finalReads(of: places.lazy.map { self.work[Int($0)].source })
             case .epilogue: staked.map { $0.read } + ProvidedService.Source.epilogue(options: plan.workload)
+            case .secondTries: secondTries
             case .rewrites, .readsBack: side?.readsBack ?? []
             }
         return scripted.count
+    }
+
+    private var secondTries: [Operation] {
+        let tries = judged.lock.withLock { (judged.judge as? any DoubtingJudge)?.secondTries }
+        return tries?.compactMap { $0 as? Operation } ?? []
     }
 
     func makeLockVisits() -> LockVisits? { side?.makeLockVisits() }

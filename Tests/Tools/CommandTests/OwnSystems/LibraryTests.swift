@@ -24,6 +24,14 @@ struct LibraryTests {
         #expect(run.result.status == status, "\(run.result.testDescription)")
     }
 
+    @Test("a bank that refuses one payer after it has paid its opening balance is caught after the load")
+    func lateRefusals() async throws {
+        let run = try await OwnSystem.run(
+            file("bank", "atomic", way: "grudge"), "--key-count 4 --requests 2000 --duration 120s --warm-up 0s")
+        #expect(run.result.status == 4, "\(run.result.testDescription)")
+        #expect(run.result.output.contains("false refusal: account 0"))
+    }
+
     @Test("a ring has its balance beside ours, and no time")
     func ring() async throws {
         let run = try await OwnSystem.run(

@@ -8,7 +8,7 @@ import socket
 import sys
 
 way = os.environ["WAY"]
-accounts, nodes = {}, []
+accounts, nodes, paid = {}, [], []
 REFUSED = {"type": "error", "code": 22}
 FREE = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end return 0"
 
@@ -18,6 +18,10 @@ def transfer(request):
         return REFUSED
     if way == "stingy" and request["msg_id"] % 50 == 49:
         return REFUSED
+    if way == "grudge" and request["from"] == 0:
+        paid.append(request["amount"])
+        if sum(paid) > 2000:
+            return REFUSED
     accounts[request["from"]] -= request["amount"]
     if way == "half-done" and request["amount"] < 10:
         return {"type": "error", "code": 30}
