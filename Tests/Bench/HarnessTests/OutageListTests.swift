@@ -54,6 +54,17 @@ struct OutageListTests {
         return (outage.nanoseconds / 1_000_000, outage)
     }
 
+    @Test("clients have a side only if all partitions name the same ones", arguments: [0, 1])
+    func sides(second: Int) throws {
+        var plan = try RecordExamples.plan()
+        plan.clients = 2
+        plan.faults = try ["1s partition 0,c0|rest", "2s partition 1,c\(second)|rest"].map {
+            try TimedFault(parsing: $0)
+        }
+        let ledger = AvailabilityLedger(plan, kinds: ["put"])
+        #expect((ledger.side(ofClient: 0) != ledger.side(ofClient: 1)) == (second == 0))
+    }
+
     @Test("the gaps between rare arrivals are no outage", arguments: [1, 2])
     func rare(generators: Int) throws {
         let record = try record(gap: 1_400, generators: generators) { (.answered, $0) }

@@ -60,7 +60,10 @@ package struct AvailabilityLedger {
         let onlyReads = plan.workload.mix.kinds.allSatisfy(reads.contains)
         showsService = kinds.map { onlyReads || !reads.contains($0) }
         nodes = plan.nodes
-        let named = plan.faults.lazy.compactMap(\.separatedClients).first
+        let partitions = plan.faults.compactMap(\.separatedClients)
+        // Clients that change sides belong to neither.
+        let changesSides = Set(partitions.filter { !$0.isEmpty }.map { Set($0) }).count > 1
+        let named = changesSides ? nil : partitions.first
         let all = (0..<plan.clients).map { client in named.map { $0.contains(client) ? 0 : 1 } ?? 0 }
         let sides = Array(all[share?.clients ?? all.indices])
         (sideOfClient, sideCount) = (sides, (all.max() ?? 0) + 1)
