@@ -121,6 +121,15 @@ struct AssessmentTests {
         #expect(seen.assessed.verdict.isCorrect && seen.assessed.validity.refusals == [.errors])
     }
 
+    @Test("a kind of operation may just miss a window that ends at an event", arguments: [1, 3] as [UInt64])
+    func overtimeAfterEvents(seconds: UInt64) throws {
+        var seen = try ObservedTrial.refusingWrites(1_000..<4_000)
+        seen.measured.plan.faults = try ["served+1s kill 0", "+1s restart 0"].map { try TimedFault(parsing: $0) }
+        seen.load?.servedInOvertime = ["put"]
+        seen.load?.overtimeNanoseconds = .seconds(seconds)
+        #expect(seen.assessed.validity.has(.errors) == (seconds == 3))
+    }
+
     @Test("the longest outage is that of the worst kind of operation")
     func worstKind() throws {
         let record = try ObservedTrial.refusingWrites(1_000..<3_000).assessed
