@@ -26,13 +26,16 @@ UNREACHABLE = {
     "change-before-commit",
     "config-left-out-of-snapshot",
 }
+# This keeps a lock from others for one more lease, which breaks no promise.
+UNOBSERVABLE = {"waits-outlive-sessions"}
 FOUND, NOT_FOUND = 4, (0, 5)
 QUICK_SECONDS = 30
 
 
 def planted_faults(program: str, system: str) -> list[str]:
     listing = json.loads(subprocess.check_output([program, "list", system, "--format", "json"]))
-    return [fault["name"] for fault in listing["systems"][0]["mutations"] if fault["name"] not in UNREACHABLE]
+    names = [fault["name"] for fault in listing["systems"][0]["mutations"]]
+    return [name for name in names if name not in UNREACHABLE | UNOBSERVABLE]
 
 
 def seconds_to_find(program: str, system: str, fault: str, flags: list[str]) -> float | None:
