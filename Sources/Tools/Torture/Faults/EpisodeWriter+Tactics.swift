@@ -2,40 +2,6 @@ import Records
 
 // The steps of each ``Tactic``.
 extension EpisodeWriter {
-    private var minority: Int { (setting.nodes - 1) / 2 }
-
-    private mutating func followers() -> [Int] { random.shuffled(all.filter { $0 != leader }) }
-
-    /// Makes a node lead, so that its state is read: a minority falls behind, and the other nodes then leave.
-    private mutating func handOver(to node: Int) {
-        guard !stops.isEmpty, minority > 0, setting.mostDown > minority else { return }
-        release(all)
-        awaitService(100...600)
-        let others = (followers() + [leader]).filter { $0 != node }
-        let behind = Array(others.prefix(minority))
-        stop(behind)
-        awaitService(30...200)
-        stop(others.suffix(minority))
-        release(behind)
-        awaitService(300...700)
-        expect(leader: node)
-    }
-
-    private mutating func crashAndRestart(_ nodes: [Int]) {
-        stop(nodes, by: crashes)
-        add(.restart(nodes))
-    }
-
-    /// Takes the leader out. It may first get writes that no other node has, and that it must give up later.
-    private mutating func depose() {
-        guard !crashes.isEmpty, setting.mostDown >= setting.nodes, random.chance(0.3) else { return stop([leader]) }
-        let others = followers()
-        stop(others, by: crashes)
-        wait(10...200)
-        stop([leader])
-        release(others)
-    }
-
     mutating func brief() {
         stop([random.chance(0.5) ? leader : random.pick(all)])
         wait(10...600)
@@ -111,6 +77,73 @@ extension EpisodeWriter {
         awaitService(200...600)
     }
 
+    mutating func relay() {
+        let others = followers()
+        let behind = Array(others.prefix(minority))
+        let leaving = Array(others.dropFirst(minority))
+        stop(behind)
+        awaitService(300...900)
+        stop(leaving)
+        crashAndRestart([leader])
+        release(behind)
+        wait(for: .up, 150...500)
+        stop([leader])
+        release(leaving)
+        awaitService(200...600)
+    }
+
+    mutating func lostTail() {
+        let others = followers()
+        let witnesses = Array(others.prefix(minority))
+        let behind = Array(others.dropFirst(minority))
+        stop(behind, by: crashes)
+        awaitService(30...100)
+        stop([leader], by: [.powerOff])
+        for witness in witnesses { freeze(witness) }
+        release([leader])
+        // Its timeout then ends first.
+        wait(for: .up, 150...400)
+        release(behind)
+        awaitService(50...150)
+        handOver(to: witnesses[0])
+    }
+
+    mutating func comeback() {
+        let former = leader
+        let others = followers()
+        let hasRival = setting.hasSlowLinks && random.chance(0.6)
+        stop(others, by: crashes)
+        wait(50...150)
+        stop([former], by: hasRival ? nil : crashes)
+        var absent = Array(others.prefix(minority))
+        if hasRival {
+            // It wins a later term, and is gone before its first entry has spread.
+            release(others)
+            awaitElection(within: 0...0)
+            let rival = leader
+            stop([rival], by: stops.filter { $0 != .powerOff })
+            absent = Array(([rival] + others.filter { $0 != rival }).prefix(minority))
+        }
+        let voters = others.filter { !absent.contains($0) }
+        release([former])
+        if !hasRival { wait(for: .up, 150...400) }
+        release(voters)
+        awaitElection(of: former, within: hasRival ? 60...130 : 0...0)
+        if !setting.hasSlowLinks, setting.kinds.contains(.powerOff) { stop(voters, by: [.powerOff]) }
+        freeze(former)
+        release(others)
+        awaitService(50...200)
+        handOver(to: former)
+    }
+
+    mutating func idleLeader() {
+        let outsiders = Array(followers().prefix(minority))
+        add(.partition(outsiders, clients: setting.writers))
+        wait(failovers: 0.8...2)
+        add(.partition([leader], clients: setting.readers))
+        awaitService(100...300)
+    }
+
     mutating func chase() {
         var former = leader
         depose()
@@ -142,11 +175,6 @@ extension EpisodeWriter {
         wait(5...100)
         add(.resume([leader]))
         wait(200...900)
-    }
-
-    /// Takes a node out with its beliefs intact. A pause keeps it from stepping down, and a cut from hearing the news.
-    private mutating func freeze(_ node: Int) {
-        for kind in [FaultKind.pause, .partition] where setting.kinds.contains(kind) { stop([node], by: [kind]) }
     }
 
     mutating func rivals() {

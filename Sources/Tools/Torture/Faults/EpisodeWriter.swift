@@ -15,6 +15,9 @@ struct EpisodeWriter {
         var hasSlowLinks = false
         /// The clients that a partition cuts off together with its nodes.
         var cutClients: [Int] = []
+        /// The clients that only read, and the others. Both are empty unless the load has these two groups.
+        var readers: [Int] = []
+        var writers: [Int] = []
         var leaseNanoseconds: UInt64 = 0
         var killsHolders = false
     }
@@ -110,14 +113,19 @@ struct EpisodeWriter {
 
     /// Waits until the moment in which a node that isn't struck has won an election, and makes it ``leader``.
     mutating func awaitElection() {
-        guard !free.isEmpty, state.struck.contains(leader) else { return wait(failovers: 0...1) }
-        let winner = random.pick(free)
+        guard state.struck.contains(leader) else { return wait(failovers: 0...1) }
+        awaitElection(within: random.chance(0.6) ? 0...0 : 2...80)
+    }
+
+    /// - Parameters:
+    ///   - favourite: the node that is likely to win.
+    ///   - milliseconds: the time from the election until the next step.
+    mutating func awaitElection(of favourite: Int? = nil, within milliseconds: ClosedRange<Int>) {
+        guard !free.isEmpty else { return wait(failovers: 0...1) }
+        let winner = favourite ?? random.pick(free)
         if setting.showsLeader, mayServe {
-            next = (
-                FaultCue(
-                    .elected, plus: random.chance(0.6) ? 0 : random.milliseconds(2...80),
-                    leader: NodeLetters.all[winner]), outage
-            )
+            let delay = milliseconds == 0...0 ? 0 : random.milliseconds(milliseconds)
+            next = (FaultCue(.elected, plus: delay, leader: NodeLetters.all[winner]), outage)
         } else {
             wait(failovers: 0.4...1.2)
         }

@@ -14,6 +14,14 @@ enum Tactic: CaseIterable, Hashable {
     case blackout
     /// Only a bare majority gets some writes, and one node of it must hand them on.
     case bareMajority
+    /// A restarted leader must hand such writes on, and is struck while it does.
+    case relay
+    /// A leader loses the writes that it had sent and not yet synced, and leads on without those who got them.
+    case lostTail
+    /// A leader with writes that no other node has is elected again, and struck at once (Raft paper, figure 8).
+    case comeback
+    /// The writers are cut off, so no log falls behind. The leader is then left alone with the readers.
+    case idleLeader
     /// Each new leader is struck as soon as it is elected.
     case chase
     /// A paused leader wakes up behind a cut.
@@ -41,6 +49,7 @@ enum Tactic: CaseIterable, Hashable {
         let stops = setting.kinds.contains(where: \.takesNodeOut)
         let replicates = stops && setting.nodes >= 3
         let crashes = setting.kinds.contains(where: \.isCrash)
+        let survivesBlackout = setting.mostDown >= setting.nodes
         // Only slow links leave the time for a fault between two messages of an election.
         let race = setting.hasSlowLinks ? 8 : 3
         switch self {
@@ -50,10 +59,14 @@ enum Tactic: CaseIterable, Hashable {
         case .failover, .bareMajority: return replicates ? 3 : 0
         case .flapping: return replicates && crashes ? 1 : 0
         case .chase: return replicates ? race : 0
+        case .relay: return replicates && survivesBlackout && crashes ? 1 : 0
+        case .lostTail: return replicates && survivesBlackout && has([.powerOff]) && has([.pause, .partition]) ? 1 : 0
+        case .comeback: return replicates && survivesBlackout && crashes && has([.pause, .partition]) ? race - 2 : 0
+        case .idleLeader: return replicates && has([.partition]) && !setting.readers.isEmpty ? 1 : 0
         case .blackout: return crashes ? 3 : 0
         case .sleeper: return replicates && has([.pause]) ? 2 : 0
         case .rivals: return replicates && has([.pause, .partition]) && 2 * setting.mostDown > setting.nodes ? race : 0
-        case .darkElection: return replicates && has([.powerOff]) && setting.mostDown >= setting.nodes ? 2 : 0
+        case .darkElection: return replicates && has([.powerOff]) && survivesBlackout ? 2 : 0
         case .lateNews: return setting.nodes >= 3 && has([.delay]) ? 2 : 0
         case .fading: return setting.nodes >= 3 && has([.delay]) ? 1 : 0
         case .badLinks: return has([.oneWay, .delay]) ? 2 : 0
@@ -70,6 +83,10 @@ enum Tactic: CaseIterable, Hashable {
         case .laggard: writer.laggard()
         case .blackout: writer.blackout()
         case .bareMajority: writer.bareMajority()
+        case .relay: writer.relay()
+        case .lostTail: writer.lostTail()
+        case .comeback: writer.comeback()
+        case .idleLeader: writer.idleLeader()
         case .chase: writer.chase()
         case .sleeper: writer.sleeper()
         case .rivals: writer.rivals()

@@ -8,9 +8,6 @@ struct RoundDraw {
     /// One round in this many sends commands, if the system has players.
     private static let commandPeriod = 8
 
-    /// One in this many is a bulk round, if the system is a store.
-    private static let bulkPeriod = 4
-
     private let subject: TortureSubject
     private let options: TortureOptions
     private var random: SeededGenerator
@@ -46,31 +43,44 @@ struct RoundDraw {
         // An election takes several round trips, which must fit into its timeout.
         let bearable = Int(recoveries.electionNanoseconds / .milliseconds(6))
         load.mostRoundTripMilliseconds = count > 1 && kinds.contains(.delay) ? bearable : 0
-        let stops = general.filter(\.takesNodeOut)
-        let isStore = subject.entry.service.profile.overwrites != nil
-        let isBulk = count % Self.bulkPeriod == 3 && isStore && !stops.isEmpty && !options.isUniform
-        let own = options.isUniform ? general.filter { $0 != .holder } : isBulk ? stops : swarm(from: general)
+        let emphasis = emphasis(with: general)
+        let own =
+            options.isUniform
+            ? general.filter { $0 != .holder } : emphasis?.kinds(among: general) ?? swarm(from: general)
         load.mostSyncMilliseconds = own.contains(.powerOff) && hasCutPower ? syncs.milliseconds : 0
-        // A round must use its first kind, which most tactics may have no use for.
-        var opening: Tactic? = isBulk ? random.pick([.laggard, .flapping]) : nil
-        if own.first == .oneWay { opening = .badLinks }
-        if own.first == .delay { opening = random.pick([.badLinks, .fading, .lateNews]) }
+        let openings = emphasis?.openings(&random) ?? openings(for: own.first)
         for _ in 0..<(options.isUniform ? 0 : 12) {
-            let flags = isBulk ? load.bulkFlags(&random) : load.flags(pausingHolder: own == [.holder], &random)
+            let flags = load.flags(for: emphasis, pausingHolder: own == [.holder], &random)
             // Some operations exclude each other, and some systems take no slow links.
-            let bare = Round(system: variant(), flags: flags)
-            guard var round = try? withFaults(bare, of: own, opening: opening) else { continue }
+            let bare = Round(system: variant(isTight: emphasis == .slowLinks), flags: flags)
+            guard var round = try? withFaults(bare, of: own, openings: openings) else { continue }
             // Further faults could repair what the first episode has broken.
-            if isBulk { round.episodes = Array(round.episodes.prefix(1)) }
+            if emphasis == .bulk { round.episodes = Array(round.episodes.prefix(1)) }
             return round
         }
         return try withFaults(Round(system: subject.name, flags: subject.flags), of: own)
     }
 
+    private func emphasis(with kinds: [FaultKind]) -> Emphasis? {
+        guard !options.isUniform, subject.entry.service.profile.overwrites != nil,
+            let emphasis = Emphasis.of(round: count), !emphasis.kinds(among: kinds).isEmpty
+        else { return nil }
+        return emphasis == .bulk || (subject.plain.nodes >= 3 && !hasIndependentNodes) ? emphasis : nil
+    }
+
+    /// A round must use its first kind, which most tactics may have no use for.
+    private mutating func openings(for kind: FaultKind?) -> [Tactic] {
+        switch kind {
+        case .oneWay: [.badLinks]
+        case .delay: [random.pick([.badLinks, .fading, .lateNews])]
+        default: []
+        }
+    }
+
     mutating func shortRound(of kind: FaultKind) throws -> Round {
         guard FaultKind.general.contains(kind) else { return try commandRound(with: [kind]) }
         load.mostSyncMilliseconds = 0
-        let drawn = Round(system: subject.name, flags: load.flags(pausingHolder: kind == .holder, &random))
+        let drawn = Round(system: subject.name, flags: load.flags(for: nil, pausingHolder: kind == .holder, &random))
         let plain = Round(system: subject.name, flags: subject.flags)
         var round = try (try? withFaults(drawn, of: [kind])) ?? withFaults(plain, of: [kind])
         round.episodes = Array(round.episodes.prefix(1))
@@ -137,16 +147,23 @@ struct RoundDraw {
     }
 
     /// One of our algorithms mostly gets options under which rare steps, such as snapshots, are frequent.
-    private mutating func variant() -> String {
-        guard let own = subject.entry.cluster, let chosen = subject.plain.system, random.chance(0.7) else {
+    ///
+    /// - Parameter isTight: whether it takes the smallest values of several draws, so that catching up takes long.
+    private mutating func variant(isTight: Bool = false) -> String {
+        guard let own = subject.entry.cluster, let chosen = subject.plain.system, isTight || random.chance(0.7) else {
             return subject.name
         }
+        let isElected = subject.hasLeader && subject.plain.family == .consensus
         var variant = chosen
-        variant.options.values += own.system.rareOptions(seed: random.next()).values.filter {
-            chosen.options[$0.name] == nil
+        let draws = (0..<(isElected && isTight ? 16 : 1)).flatMap { _ in
+            own.system.rareOptions(seed: random.next()).values
+        }
+        for option in draws.sorted(by: { Int($0.value) ?? 0 < Int($1.value) ?? 0 })
+        where variant.options[option.name] == nil {
+            variant.options.values.append(option)
         }
         // A safeguard, such as a trial vote before an election, hides defects of the rules behind it.
-        if subject.hasLeader, subject.plain.family == .consensus {
+        if isElected {
             let switches = subject.entry.descriptor.options.filter { $0.kind == .toggle && $0.defaultValue == "on" }
             for option in switches where variant.options[option.name] == nil && random.chance(0.6) {
                 variant.options.values.append((option.name, "off"))
@@ -179,7 +196,7 @@ struct RoundDraw {
     }
 
     /// - Throws: the plan's objection to the round.
-    private mutating func withFaults(_ bare: Round, of kinds: [FaultKind], opening: Tactic? = nil) throws -> Round {
+    private mutating func withFaults(_ bare: Round, of kinds: [FaultKind], openings: [Tactic] = []) throws -> Round {
         var round = bare
         let plan = try round.plan(in: options.catalogue)
         var setting = EpisodeWriter.Setting(
@@ -196,7 +213,13 @@ struct RoundDraw {
         if plan.clients > 1, hasIndependentNodes || random.chance(plan.isUsersOwn ? 0.25 : 0.75) {
             setting.cutClients = [0, plan.nodes].filter { $0 < plan.clients - 1 }
         }
-        round.episodes = episodes(in: setting, opening: opening).filter { !$0.isEmpty }
+        let reads = Set(subject.entry.service.profile.readingKinds)
+        let readers = (0..<plan.clients).filter { reads.isSuperset(of: plan.load(ofClient: $0).mix.kinds) }
+        if !readers.isEmpty, readers.count < plan.clients {
+            setting.readers = readers
+            setting.writers = (0..<plan.clients).filter { !readers.contains($0) }
+        }
+        round.episodes = episodes(in: setting, openings: openings).filter { !$0.isEmpty }
         let delays = round.steps.reduce(0) { $0 + $1.cue.delayNanoseconds }
         round.flags[.duration] = [
             DurationText.write(max(recoveries.windowNanoseconds, .seconds(4 * delays / .seconds(1))))
@@ -206,16 +229,16 @@ struct RoundDraw {
         return round
     }
 
-    private mutating func episodes(in setting: EpisodeWriter.Setting, opening: Tactic?) -> [Episode] {
+    private mutating func episodes(in setting: EpisodeWriter.Setting, openings: [Tactic]) -> [Episode] {
         // The first round runs alone, so it is short.
         if count == 1, Tactic.brief.weight(in: setting) > 0 {
             return [Tactic.brief.episode(in: setting, seed: random.next())]
         }
         var all: [Episode] = []
-
+        var waiting = openings.filter { $0.weight(in: setting) > 0 }[...]
         var left = Double(options.roundNanoseconds) * (0.2 + 0.6 * random.unitInterval())
-        while left > 0, all.count < 50 {
-            let chosen = options.isUniform ? .uniform : all.isEmpty && opening?.weight(in: setting) != 0 ? opening : nil
+        while left > 0 || !waiting.isEmpty, all.count < 50 {
+            let chosen = options.isUniform ? .uniform : waiting.popFirst()
             let drawn = chosen?.episode(in: setting, seed: random.next()) ?? novelty.episode(in: setting, &random)
             guard let episode = drawn else { break }
             all.append(episode)

@@ -1,6 +1,8 @@
 import Analysis
+import Harness
 import LoadGeneration
 import Records
+import Systems
 import Testing
 
 @testable import Torture
@@ -26,7 +28,8 @@ struct FaultSearchTests {
         for seed in UInt64(1)..<1 << all.count {
             let kinds = all.indices.filter { seed >> $0 & 1 == 1 }.map { all[$0] }
             let setting = EpisodeWriter.Setting(
-                nodes: nodes, kinds: kinds, mostDown: mostDown, showsLeader: seed % 3 > 0)
+                nodes: nodes, kinds: kinds, mostDown: mostDown, showsLeader: seed % 3 > 0, hasSlowLinks: seed % 7 > 2,
+                readers: [0], writers: [1, 2])
             for tactic in Tactic.allCases where tactic.weight(in: setting) > 0 {
                 var round = Self.round
                 round.episodes = [tactic.episode(in: setting, seed: seed)]
@@ -41,6 +44,30 @@ struct FaultSearchTests {
                     #expect(smaller.strikes < round.strikes)
                 }
             }
+        }
+    }
+
+    private func rounds(of system: String, flags: Round.Flags = [:]) throws -> [Round] {
+        var options = TortureOptions(catalogue: .all, systems: [system], nanoseconds: 1, folder: "", executable: "")
+        options.flags = flags
+        let subject = try TortureSubject(system, at: 0, options)
+        var draw = RoundDraw(subject, options)
+        return try (0..<16).map { _ in try draw.next(with: subject.kinds) }
+    }
+
+    @Test("some rounds leave a leader alone with the readers, and some strike a new one over slow links")
+    func emphases() throws {
+        let rounds = try rounds(of: "raft")
+        let parting = FaultStep.Action.partition([0], clients: [0, 1, 2])
+        #expect(rounds.contains { $0.flags[.population] != nil && $0.steps.contains { $0.action == parting } })
+        #expect(rounds.contains { $0.flags[.rtt] != nil && $0.steps.contains { $0.cue.event == .elected } })
+    }
+
+    @Test("no emphasis overrides the user's flags and options")
+    func givenSettings() throws {
+        for round in try rounds(of: "raft[batch=9]", flags: [.keyCount: ["7"], .valueSize: ["100"]]) {
+            #expect(round.flags[.keyCount] == ["7"] && round.flags[.valueSize] == ["100"])
+            #expect(round.system.matches(of: /batch=\d+/).map(\.output) == ["batch=9"])
         }
     }
 
