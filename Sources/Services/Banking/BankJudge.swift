@@ -240,5 +240,5 @@ public struct BankJudge: HistoryJudge {
 extension BankJudge: UserNamingJudge {}
 
 extension BankJudge: DoubtingJudge {
-    package var secondTries: [any Sendable] { finalFunds.map(refusals.secondTries.operations) ?? [] }
+    package var secondTries: [[any Sendable]] { finalFunds.map(refusals.secondTries.waves) ?? [] }
 }

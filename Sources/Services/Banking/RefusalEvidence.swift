@@ -74,6 +74,7 @@ struct RefusalEvidence: Sendable {
     /// - Parameter funds: the least that each account had after the load.
     mutating func checkSecondTries(within funds: [Int64]) {
         violation = violation ?? secondTries.falseRefusal(within: funds)
+        doubt = secondTries.doubt(within: funds) ?? doubt
     }
 
     /// Checks the refusals so far, while no operation is in flight.
@@ -137,7 +138,7 @@ struct RefusalEvidence: Sendable {
 
     /// - Parameter asked: includes the refused transfer, for which an earlier attempt may have reserved the money.
     private mutating func judge(_ refusal: TransferRecord, asked: Int64, due: Int64) {
-        let cost = refusal.amount &* Int64(refusal.receivers)
+        let cost = refusal.cost
         let least = opening[Int(refusal.from)] &- asked
         guard least &+ due >= cost, violation == nil else { return }
         let claim = "account \(refusal.from) was said to lack the funds for \(cost)"

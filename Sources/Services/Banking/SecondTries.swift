@@ -1,9 +1,11 @@
 import Verification
 
-/// Repeats refused transfers after the load.
+/// Tries refused transfers again after the load.
 ///
 /// Under a fast load, late money can explain almost any lack of funds. No money is on its way once the final balances
-/// are read, so a transfer that they cover must find its funds.
+/// are read, so a transfer that they cover must find its funds. First the refused transfers are *repeated*, if the
+/// balances cover them twice. Then their payers are *drained* of the rest. A refusal of that is only a doubt, because
+/// the bank's own earlier attempt may have reserved the money.
 struct SecondTries: Sendable {
     /// What a false refusal may depend on.
     private enum Trait: Hashable {
@@ -12,13 +14,14 @@ struct SecondTries: Sendable {
         case amount(Int64)
     }
 
-    /// This bit of an id marks a second try.
+    /// These bits of an id mark a second try, and one that drains.
     private static let mark: UInt64 = 1 << 31
-    private static let most = 3_000
+    private static let drainMark: UInt64 = 1 << 30
+    private static let mostRepeats = 3_000
 
     /// The last refused transfer with each trait.
     private var refused: [Trait: TransferRecord] = [:]
-    /// What each account has been asked to pay in second tries.
+    /// What each account has been asked to pay in repeats.
     private var asked: [Int: Int64] = [:]
     /// The second tries that were refused.
     private var refusedAgain: [TransferRecord] = []
@@ -33,45 +36,70 @@ struct SecondTries: Sendable {
         refused[.amount(refusal.amount)] = refusal
     }
 
-    /// The latest refused transfers that the payers can afford together.
+    /// The repeats, and then the drains.
     ///
     /// - Parameter funds: the least that each account has.
-    func operations(within funds: [Int64]) -> [BankOperation] {
-        var left = funds
-        var operations: [BankOperation] = []
-        let latest = Set(refused.values).sorted { $0.invokedNanoseconds > $1.invokedNanoseconds }
-        for refusal in latest where operations.count < Self.most {
+    func waves(within funds: [Int64]) -> [[BankOperation]] {
+        let latest = Set(refused.values).sorted {
+            ($0.invokedNanoseconds, $0.transaction) > ($1.invokedNanoseconds, $1.transaction)
+        }
+        var spent = [Int64](repeating: 0, count: funds.count)
+        var repeats: [BankOperation] = []
+        for refusal in latest where repeats.count < Self.mostRepeats {
             let payer = Int(refusal.from)
-            guard left[payer] >= Self.claim(of: refusal) else { continue }
-            left[payer] -= Self.claim(of: refusal)
-            operations.append(
+            guard funds[payer] >= 2 * (spent[payer] + refusal.cost) else { continue }
+            spent[payer] += refusal.cost
+            repeats.append(
                 .transfer(
                     id: refusal.transaction | Self.mark, from: refusal.from, to: refusal.to, count: refusal.receivers,
                     amount: refusal.amount))
         }
-        return operations
+        var drains: [BankOperation] = []
+        for refusal in latest.prefix(Self.mostRepeats) where refused[.payer(refusal.from)] == refusal {
+            let rest = funds[Int(refusal.from)] &- spent[Int(refusal.from)]
+            guard (1...BankOperation.amountLimit).contains(rest) else { continue }
+            let id = refusal.transaction | Self.mark | Self.drainMark
+            drains.append(.transfer(id: id, from: refusal.from, to: refusal.to, amount: rest))
+        }
+        return [repeats, drains]
     }
 
     mutating func record(_ transfer: TransferRecord, isRefused: Bool) {
-        asked[Int(transfer.from), default: 0] += Self.claim(of: transfer)
+        if !Self.drains(transfer) { asked[Int(transfer.from), default: 0] += transfer.cost }
         if isRefused { refusedAgain.append(transfer) }
     }
 
-    /// The first second try that was refused although its payer could afford all of them.
+    /// The first repeat that was refused although its payer could afford all its repeats twice.
     func falseRefusal(within funds: [Int64]) -> Counterexample? {
-        for refusal in refusedAgain {
+        for refusal in refusedAgain where !Self.drains(refusal) {
             let payer = Int(refusal.from)
-            guard payer < funds.count, let asked = asked[payer], funds[payer] >= asked else { continue }
-            let cost = refusal.amount * Int64(refusal.receivers)
-            let least = funds[payer] - asked + Self.claim(of: refusal)
+            guard payer < funds.count, let asked = asked[payer], funds[payer] >= 2 * asked else { continue }
+            let least = funds[payer] - asked + refusal.cost
             return Counterexample(
-                summary: "false refusal: account \(payer) was said to lack the funds for \(cost) after the load, "
-                    + "and had at least \(least)",
+                summary: "false refusal: \(Self.claim(refusal)), and had at least \(least)",
                 events: [refusal.event.asOffender])
         }
         return nil
     }
 
-    /// Twice the cost, because the bank's own earlier attempt may have reserved the money.
-    private static func claim(of transfer: TransferRecord) -> Int64 { 2 * transfer.amount * Int64(transfer.receivers) }
+    /// Describes the first drain that was refused although its payer had the money.
+    func doubt(within funds: [Int64]) -> String? {
+        let refusal = refusedAgain.first { refusal in
+            let payer = Int(refusal.from)
+            return Self.drains(refusal) && payer < funds.count
+                && funds[payer] >= asked[payer, default: 0] + refusal.cost
+        }
+        return refusal.map { "\(Self.claim($0)), although it had that much" }
+    }
+
+    private static func drains(_ transfer: TransferRecord) -> Bool { transfer.transaction & drainMark != 0 }
+
+    private static func claim(_ refusal: TransferRecord) -> String {
+        "account \(refusal.from) was said to lack the funds for \(refusal.cost) after the load"
+    }
+}
+
+extension TransferRecord {
+    /// What the payer pays.
+    var cost: Int64 { amount &* Int64(receivers) }
 }

@@ -94,20 +94,28 @@ struct BankRefusalTests {
         #expect(history.verdict == (lies ? "violated" : nil))
     }
 
-    @Test("a refusal that late money explains is tried again after the load", arguments: [false, true])
-    func secondTry(lies: Bool) throws {
+    @Test(
+        "a refusal that late money explains is tried again after the load, and its payer is drained",
+        arguments: [(nil, nil), (0, "violated"), (1, "unknown")] as [(Int?, String?)])
+    func secondTry(refusedWave: Int?, expected: String?) throws {
         var history = try History()
         history.pay(10, .answered(.committed), at: 1)
         history.pay(5, from: 1, .answered(.committed), at: 2)
         history.pay(1, refused, at: 3)
         #expect(history.judge.secondTries.isEmpty)
         history.end(with: [500, 1_500])
-        let tries = history.judge.secondTries.compactMap { $0 as? BankOperation }
-        #expect(tries == [.transfer(id: 16 | 1 << 31, from: 0, to: 1, amount: 100)])
-        history.judge.record(
-            client: 0, user: 0, note: tries[0], completion: lies ? refused : .answered(.committed),
-            sent: .seconds(6), received: .seconds(7))
-        #expect(history.verdict == (lies ? "violated" : nil))
+        let tries = history.judge.secondTries.joined().compactMap { $0 as? BankOperation }
+        #expect(
+            tries == [
+                .transfer(id: 16 | 2 << 30, from: 0, to: 1, amount: 100),
+                .transfer(id: 16 | 3 << 30, from: 0, to: 1, amount: 400),
+            ])
+        for (wave, transfer) in tries.enumerated() {
+            history.judge.record(
+                client: 0, user: 0, note: transfer, completion: wave == refusedWave ? refused : .answered(.committed),
+                sent: .seconds(6), received: .seconds(7))
+        }
+        #expect(history.verdict == expected)
         #expect(history.judge.verdicts(budgetNanoseconds: .seconds(60))[0].verdict == .correct)
     }
 
@@ -118,7 +126,7 @@ struct BankRefusalTests {
         history.pay(hundreds, .indeterminate(.timedOut), at: 2)
         history.pay(1, refused, at: 3)
         history.end(with: [500, 1_500])
-        #expect(history.judge.secondTries.count == (hundreds == 3 ? 1 : 0))
+        #expect(history.judge.secondTries[0].count == (hundreds == 3 ? 1 : 0))
     }
 
     @Test("money may arrive late, and much later near a failure", arguments: [false, true])

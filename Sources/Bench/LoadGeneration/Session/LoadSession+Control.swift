@@ -86,18 +86,18 @@ extension LoadSession {
         }
         read(plan.isJudged && share.generator == 0 ? service.prepare(.epilogue) : 0, retrying: insistsOnReads) {
             [unowned self] in
-            sendSecondTries()
+            sendSecondTries(wave: 0)
         }
     }
 
     /// Only their answers are evidence, so those that fail aren't sent a third time.
-    private func sendSecondTries() {
+    private func sendSecondTries(wave: Int) {
         guard phase == .epilogue, plan.isUsersOwn, plan.isJudged, share.generator == 0, !scripts.lacksAnswers,
             !isInterrupted
         else { return awaitConvergence() }
-        scripts.run(count: service.prepare(.secondTries), mustSucceed: false) { [unowned self] _ in
+        scripts.run(count: service.prepare(.secondTries(wave: wave)), mustSucceed: false) { [unowned self] _ in
             scripts.forgetFailures()
-            awaitConvergence()
+            if wave == 0 { sendSecondTries(wave: 1) } else { awaitConvergence() }
         }
     }
 

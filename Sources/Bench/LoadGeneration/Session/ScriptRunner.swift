@@ -3,7 +3,7 @@ import ProtocolKit
 
 /// Runs the operations that are done once, outside the load. It is confined to the load's loop.
 final class ScriptRunner {
-    enum Part {
+    enum Part: Equatable {
         /// Accounts are opened, values loaded.
         case prologue
         /// The reads that the judge needs to settle.
@@ -15,7 +15,7 @@ final class ScriptRunner {
         /// The judge sees the final state.
         case epilogue
         /// Refused operations are sent again, if the judge doubts the refusals.
-        case secondTries
+        case secondTries(wave: Int)
         /// Each key is written once more after faults.
         case rewrites
         /// The same clients read those keys, until they find the new values.

@@ -221,7 +221,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         }
         var ending = ProvidedService.ending(of: completion)
         if isRemoval { return session.cleanup?.ended(id, ending) ?? () }
-        let mustCommit = session.phase == .epilogue && part != .secondTries
+        let mustCommit = if case .secondTries = part { false } else { session.phase == .epilogue }
         if mustCommit, case .answered(let result) = completion, ProvidedService.isAborted(result) {
             ending = .failed(.overloaded)
         }
@@ -261,15 +261,15 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
             case .pins: ProvidedService.Source.pins(options: plan.workload)
             case .finalReads: ProvidedService.Source.finalReads(of: places.lazy.map { self.work[Int($0)].source })
             case .epilogue: staked.map { $0.read } + ProvidedService.Source.epilogue(options: plan.workload)
-            case .secondTries: secondTries
+            case .secondTries(let wave): secondTries(inWave: wave)
             case .rewrites, .readsBack: side?.readsBack ?? []
             }
         return scripted.count
     }
 
-    private var secondTries: [Operation] {
-        let tries = judged.lock.withLock { (judged.judge as? any DoubtingJudge)?.secondTries }
-        return tries?.compactMap { $0 as? Operation } ?? []
+    private func secondTries(inWave wave: Int) -> [Operation] {
+        let waves = judged.lock.withLock { (judged.judge as? any DoubtingJudge)?.secondTries }
+        return waves?.dropFirst(wave).first?.compactMap { $0 as? Operation } ?? []
     }
 
     func makeLockVisits() -> LockVisits? { side?.makeLockVisits() }
