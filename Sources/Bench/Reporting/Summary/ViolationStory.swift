@@ -110,6 +110,11 @@ struct ViolationStory {
         let earlier = faults.filter { $0.time <= end }
         // The restarts of several nodes must not crowd out their cause.
         var shown = Array(earlier.suffix(record.plan.followsEvents ? Self.mostCuedFaults : Self.mostFaults))
+        // The first faults after a write decide its fate, and the last ones what is read.
+        let since = earlier.filter { $0.time >= events[0].startNanoseconds }
+        if record.plan.followsEvents, since.count > shown.count {
+            shown = Array(since.prefix(shown.count / 2) + since.suffix(shown.count / 2))
+        }
         if !shown.contains(where: \.isCrash), let crash = earlier.last(where: \.isCrash) { shown[0] = crash }
         let struck = shown.map { fault in
             (fault.time, [time(fault.time), "", "fault", fault.text].map { Table.Cell(text: $0, tone: .doubt) })
