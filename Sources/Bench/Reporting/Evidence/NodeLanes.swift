@@ -121,7 +121,8 @@ struct NodeLanes {
         }
         for (time, event) in operations {
             let isWrong = event.isOffender == true
-            canvas.dot(share(time), middle(event.node), radius: isWrong ? 6 : 4, isWrong ? "bad" : "good")
+            let style = isWrong ? "bad" : event.endNanoseconds == nil ? "doubt" : "good"
+            canvas.dot(share(time), middle(event.node), radius: isWrong ? 6 : 4, style)
             if isWrong { canvas.mark("wrong", share(time), middle(event.node) + 23, "bad n") }
         }
         for step in 0...4 {
@@ -131,7 +132,8 @@ struct NodeLanes {
             title: "The nodes over time",
             remark:
                 "Bars are faults: grey for down, purple for paused, brown for links. A blue dot shows a node that led when asked."
-                + (operations.isEmpty ? "" : " Green and red dots are the operations above."),
+                + (operations.isEmpty
+                    ? "" : " The other dots are the operations above: red if wrong, amber if unanswered."),
             drawing: .canvas(canvas))
     }
 }

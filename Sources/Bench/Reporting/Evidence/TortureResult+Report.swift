@@ -65,7 +65,10 @@ extension TortureSummary {
         if let record = round?.record, let evidence = record.evidence, !record.faults.isEmpty {
             lanes = [.pageOnly([.chart(NodeLanes(record, evidence).chart)])]
         }
-        return story + lanes + [.sentences([Sentence(text: course)] + remarks)] + command(words)
+        let rarity =
+            repeats?.shown == 0
+            ? [Sentence(text: "The finding rests on the recorded round. It needs rare timing.")] : []
+        return story + lanes + [.sentences([Sentence(text: course)] + rarity + remarks)] + command(words)
     }
 
     private var course: String {
