@@ -10,6 +10,8 @@ struct SearchAccount {
     private(set) var provedRounds = 0
     private(set) var operations: UInt64 = 0
     private(set) var landed: [FaultKind: Int] = [:]
+    /// The longest time from a fault until the next step.
+    private(set) var longestFaultNanoseconds: UInt64 = 0
     private(set) var leaderChanges = 0
     private(set) var leaders: Set<Int> = []
     private(set) var answeredKinds: Set<String> = []
@@ -33,6 +35,10 @@ struct SearchAccount {
         answeredKinds.formUnion((outcome.record?.operations ?? []).filter { $0.completed > 0 }.map(\.kind))
         for kind in outcome.faults.compactMap({ $0.form.flatMap(FaultKind.init) }) { landed[kind, default: 0] += 1 }
         landed.merge(outcome.tally.faults, uniquingKeysWith: +)
+        for (fault, next) in zip(outcome.faults, outcome.faults.dropFirst()) where fault.form?.isEnding == false {
+            let lasted = next.afterNanoseconds - min(next.afterNanoseconds, fault.afterNanoseconds)
+            longestFaultNanoseconds = max(longestFaultNanoseconds, lasted)
+        }
         let nodes = outcome.leaders.map(\.node)
         leaders.formUnion(nodes)
         leaderChanges += zip(nodes, nodes.dropFirst()).count { $0 != $1 }

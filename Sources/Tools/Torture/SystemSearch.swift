@@ -105,6 +105,13 @@ struct SystemSearch {
         if draw.showsLeader { summary.leadership = (account.leaderChanges, account.leaders.count) }
         summary.commands = account.tally.words
         summary.notes = reasonToRunAlone.map { ["Rounds ran one at a time: \($0). --jobs overrides that."] } ?? []
+        if account.longestFaultNanoseconds > 0 {
+            summary.notes.append(
+                "The longest fault lasted about \(max(1, account.longestFaultNanoseconds / .seconds(1))) s.")
+        }
+        if subject.plain.isUsersOwn, subject.plain.nodes >= 3, !subject.hasLeader {
+            summary.notes.append("No fault could aim at an election. If it has a leader, add leader: to its file.")
+        }
         if draw.recoveries.seemsToLackFailover {
             let time = draw.recoveries.longestWaitNanoseconds / .seconds(1)
             summary.notes.append(

@@ -277,6 +277,13 @@ extension EpisodeWriter {
         }
     }
 
+    mutating func longOutage() {
+        // Only a node that runs can act by itself.
+        let cuts = setting.kinds.contains(.partition)
+        stop([random.chance(0.5) ? leader : random.pick(all)], by: cuts ? [.partition] : nil)
+        wait(nanoseconds: setting.longOutageNanoseconds)
+    }
+
     mutating func holder() {
         add(.pauseHolder)
         wait(nanoseconds: setting.leaseNanoseconds / 10 * UInt64(random.pick([7, 12, 15, 25])))

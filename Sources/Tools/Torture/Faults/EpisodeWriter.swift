@@ -20,6 +20,7 @@ struct EpisodeWriter {
         var writers: [Int] = []
         var leaseNanoseconds: UInt64 = 0
         var killsHolders = false
+        var longOutageNanoseconds: UInt64 = 0
     }
 
     let setting: Setting

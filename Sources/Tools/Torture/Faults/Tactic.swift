@@ -38,6 +38,8 @@ enum Tactic: CaseIterable, Hashable {
     case badLinks
     /// Any faults overlap, at any events.
     case walk
+    /// A node is out for long enough that sessions expire, members are evicted and fallbacks begin.
+    case longOutage
     case holder
     case replacement
     /// Any faults overlap at random times. The search doesn't use it, but is measured against it.
@@ -50,6 +52,8 @@ enum Tactic: CaseIterable, Hashable {
         let replicates = stops && setting.nodes >= 3
         let crashes = setting.kinds.contains(where: \.isCrash)
         let survivesBlackout = setting.mostDown >= setting.nodes
+        // One minority may leave before the other has rejoined.
+        let handsOver = setting.mostDown > (setting.nodes - 1) / 2
         // Only slow links leave the time for a fault between two messages of an election.
         let race = setting.hasSlowLinks ? 8 : 3
         switch self {
@@ -62,7 +66,7 @@ enum Tactic: CaseIterable, Hashable {
         case .relay: return replicates && survivesBlackout && crashes ? 1 : 0
         case .lostTail: return replicates && survivesBlackout && has([.powerOff]) && has([.pause, .partition]) ? 1 : 0
         case .comeback: return replicates && survivesBlackout && crashes && has([.pause, .partition]) ? race - 2 : 0
-        case .idleLeader: return replicates && has([.partition]) && !setting.readers.isEmpty ? 1 : 0
+        case .idleLeader: return replicates && has([.partition]) && !setting.readers.isEmpty && handsOver ? 1 : 0
         case .blackout: return crashes ? 3 : 0
         case .sleeper: return replicates && has([.pause]) ? 2 : 0
         case .rivals: return replicates && has([.pause, .partition]) && 2 * setting.mostDown > setting.nodes ? race : 0
@@ -71,7 +75,7 @@ enum Tactic: CaseIterable, Hashable {
         case .fading: return setting.nodes >= 3 && has([.delay]) ? 1 : 0
         case .badLinks: return has([.oneWay, .delay]) ? 2 : 0
         case .holder: return has([.holder]) ? 1 : 0
-        case .replacement, .uniform: return 0
+        case .longOutage, .replacement, .uniform: return 0
         }
     }
 
@@ -97,6 +101,7 @@ enum Tactic: CaseIterable, Hashable {
         case .badLinks: writer.badLinks()
         case .walk: writer.walk(followsEvents: true)
         case .uniform: writer.walk(followsEvents: false)
+        case .longOutage: writer.longOutage()
         case .holder: writer.holder()
         case .replacement: writer.replacement()
         }

@@ -15,7 +15,7 @@ enum Emphasis {
     /// The rounds take turns. Those without an emphasis draw everything.
     private static let turns: [Emphasis?] = [
         .slowSyncs, nil, nil, .bulk, .staleReads, .slowLinks, nil, nil,
-        .slowLinks, nil, .bulk, .staleReads, .slowSyncs, .bulk, nil, nil,
+        .slowSyncs, nil, .bulk, .staleReads, .slowLinks, .bulk, nil, nil,
     ]
 
     static func of(round number: Int) -> Emphasis? { turns[number % turns.count] }

@@ -82,6 +82,19 @@ struct LoadDraw {
         }
     }
 
+    /// Two clients for each node, which leave few operations unanswered in a long outage.
+    func lightFlags() -> Round.Flags {
+        var drawn: Round.Flags = [.clients: ["\(2 * plain.nodes)"], .think: ["exponential:25ms"], .timeout: ["2s"]]
+        if service.hasHolders {
+            drawn[.keyCount] = ["2"]
+            drawn[.hold] = ["5ms"]
+            drawn[.lease] = ["2s"]
+        } else if service.profile.overwrites != nil {
+            drawn[.keyCount] = ["16"]
+        }
+        return drawn.filter { $0.key.matters(to: plain) }.merging(given) { $1 }
+    }
+
     /// Many writes to many keys. A node that is out then misses a compaction, and a key that it gets wrong stays so.
     private func bulkFlags(_ random: inout SeededGenerator) -> Round.Flags {
         var drawn: Round.Flags = [

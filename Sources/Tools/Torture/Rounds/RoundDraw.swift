@@ -8,6 +8,9 @@ struct RoundDraw {
     /// One round in this many sends commands, if the system has players.
     private static let commandPeriod = 8
 
+    /// One in this many has a long outage, if the search has the time for it.
+    private static let longOutagePeriod = 32
+
     private let subject: TortureSubject
     private let options: TortureOptions
     private var random: SeededGenerator
@@ -40,6 +43,7 @@ struct RoundDraw {
         let general = kinds.filter(FaultKind.general.contains)
         let isTurn = (count + subject.place) % Self.commandPeriod == 6 && !options.isUniform
         if subject.hasPlayers, isTurn || general.isEmpty { return try commandRound(with: kinds) }
+        if count % Self.longOutagePeriod == 7, let round = longOutage(with: general) { return round }
         // An election takes several round trips, which must fit into its timeout.
         let bearable = Int(recoveries.electionNanoseconds / .milliseconds(6))
         load.mostRoundTripMilliseconds = count > 1 && kinds.contains(.delay) ? bearable : 0
@@ -59,6 +63,28 @@ struct RoundDraw {
             return round
         }
         return try withFaults(Round(system: subject.name, flags: subject.flags), of: own)
+    }
+
+    /// A light load with clients on both sides of one long outage; nil if the system or the time allows none.
+    private mutating func longOutage(with kinds: [FaultKind]) -> Round? {
+        let stops = kinds.filter(\.takesNodeOut)
+        guard !options.isUniform, subject.plain.nodes > 1, !stops.isEmpty, options.nanoseconds >= .seconds(30) else {
+            return nil
+        }
+        let longest = Int(min(45, max(12, options.nanoseconds / .seconds(15))))
+        let seconds = UInt64(longest - random.below(longest / 4))
+        var setting = EpisodeWriter.Setting(
+            nodes: subject.plain.nodes, kinds: stops, mostDown: 1, showsLeader: showsLeader)
+        setting.longOutageNanoseconds = .seconds(seconds)
+        // Neighbouring clients use neighbouring nodes, so one of these is at the node that is cut off.
+        setting.cutClients = Array(0..<setting.nodes)
+        var flags = load.lightFlags()
+        // Connections that have backed off for this long need about as long again.
+        flags[.duration] = [DurationText.write(max(recoveries.windowNanoseconds, .seconds(12 * seconds)))]
+        flags[.seed] = ["\(options.seed &+ UInt64(count - 1))"]
+        let episode = Tactic.longOutage.episode(in: setting, seed: random.next())
+        let round = Round(system: subject.name, flags: flags, episodes: [episode])
+        return (try? round.plan(in: options.catalogue)) == nil ? nil : round
     }
 
     private func emphasis(with kinds: [FaultKind]) -> Emphasis? {

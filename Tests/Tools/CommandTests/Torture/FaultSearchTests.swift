@@ -48,7 +48,8 @@ struct FaultSearchTests {
     }
 
     private func rounds(of system: String, flags: Round.Flags = [:]) throws -> [Round] {
-        var options = TortureOptions(catalogue: .all, systems: [system], nanoseconds: 1, folder: "", executable: "")
+        var options = TortureOptions(
+            catalogue: .all, systems: [system], nanoseconds: 180_000_000_000, folder: "", executable: "")
         options.flags = flags
         let subject = try TortureSubject(system, at: 0, options)
         var draw = RoundDraw(subject, options)
@@ -61,6 +62,12 @@ struct FaultSearchTests {
         let parting = FaultStep.Action.partition([0], clients: [0, 1, 2])
         #expect(rounds.contains { $0.flags[.population] != nil && $0.steps.contains { $0.action == parting } })
         #expect(rounds.contains { $0.flags[.rtt] != nil && $0.steps.contains { $0.cue.event == .elected } })
+    }
+
+    @Test("an early round keeps a node out for long", arguments: ["raft", "raft-lock", "2pc"])
+    func longOutage(system: String) throws {
+        let steps = try rounds(of: system).prefix(8).flatMap(\.steps)
+        #expect(steps.contains { $0.action.isEnding && $0.cue.event == nil && $0.cue.delayNanoseconds > 9_000_000_000 })
     }
 
     @Test("no emphasis overrides the user's flags and options")
