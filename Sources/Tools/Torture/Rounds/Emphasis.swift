@@ -33,7 +33,7 @@ enum Emphasis {
     func openings(_ random: inout SeededGenerator) -> [Tactic] {
         switch self {
         case .bulk: [random.pick([.laggard, .flapping])]
-        case .slowLinks: [.comeback, random.pick([.relay, .comeback])]
+        case .slowLinks: random.shuffled([.comeback, .rivals, random.pick([.relay, .comeback])])
         case .slowSyncs: random.shuffled([.comeback, .lostTail])
         case .staleReads: random.shuffled([.fading, .idleLeader, .idleLeader])
         }
