@@ -44,7 +44,10 @@ struct LoadDraw {
             drawn[.keyCount] = [random.pick(Self.keyCounts(for: emphasis))]
             // Small values put off the snapshot that would repair a node.
             if emphasis == .slowLinks || emphasis == .slowSyncs { drawn[.valueSize] = ["32"] }
-            if random.chance(roundTrip > 10 ? 0.6 : 0.25) { drawn[.inFlight] = [emphasis == .slowLinks ? "2" : "3"] }
+            // The checker can't place a great many unanswered writes to one key.
+            if random.chance(roundTrip > 10 ? 0.6 : 0.25), drawn[.keyCount] != ["4"] {
+                drawn[.inFlight] = [emphasis == .slowLinks ? "2" : "3"]
+            }
         }
         return drawn.filter { $0.key.matters(to: plain) }.merging(given) { $1 }
     }
