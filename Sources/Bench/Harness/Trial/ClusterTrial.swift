@@ -126,9 +126,12 @@ final class ClusterTrial {
     /// The time budget for judging, after which the verdict is unknown. Judging shares one operation timeout with the
     /// drain and the epilogue, and gets more only after a long window.
     private func judgingNanoseconds() -> UInt64 {
+        let most = UInt64.seconds(20)
+        // Such a trial has no fixed length, and one undecided round spoils a whole search.
+        if plan.followsEvents { return most }
         let end = windowEnd + plan.timeoutNanoseconds
         let left = end - min(end, MonotonicClock.now())
-        return min(max(left, seen.measured.windowNanoseconds / 4 + .seconds(1)), .seconds(20))
+        return min(max(left, seen.measured.windowNanoseconds / 4 + .seconds(1)), most)
     }
 
     private func judge() {
