@@ -192,6 +192,20 @@ struct WriteAheadLogTests {
             try bench.recovered().records.map(\.payload.count) == [1_100_000, 1_100_000, 1_100_000, 1_100_000, 100])
     }
 
+    @Test("a power cut takes a batch away until its emulated sync has ended", arguments: [false, true])
+    func emulatedSync(hasEnded: Bool) throws {
+        let bench = LogBench()
+        let log = try bench.open(durability: .synced)
+        log.append(LogBench.record(1))
+        #expect(log.write() == nil)
+        log.append(LogBench.record(2))
+        #expect(log.write(isEmulated: true) == nil)
+        if hasEnded { log.endEmulatedSync() }
+        log.close()
+        try PowerCut.strike(folder: bench.folder.path)
+        #expect(try bench.recovered().records.count == (hasEnded ? 2 : 1))
+    }
+
     @Test("a power cut leaves synced data intact")
     func powerCut() throws {
         let bench = LogBench()

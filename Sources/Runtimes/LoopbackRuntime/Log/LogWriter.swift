@@ -22,6 +22,8 @@ final class LogWriter {
     /// The mean size of a segment's writes from which on zeros cost more than they save, since they double the bytes.
     private static let bulkBytes = 512 << 10
     private var hasUnsynced = false
+    /// The end of the last sync, until the mark has it.
+    private var unpublished: SyncedMark.End?
     private var isClosed = false
     private(set) var counters = LogCounters()
 
@@ -53,7 +55,9 @@ final class LogWriter {
     }
 
     /// Executes a batch's steps in order. Its contents are durable on return.
-    func perform(_ batch: WriteAheadLog.Batch) throws(RuntimeError) {
+    ///
+    /// - Parameter defersMark: whether a ``PowerCut`` takes the records away until ``publishMark()`` is called.
+    func perform(_ batch: WriteAheadLog.Batch, defersMark: Bool) throws(RuntimeError) {
         for step in batch.steps {
             switch step {
             case .newSegment(let epoch): try beginSegment(epoch)
@@ -65,7 +69,8 @@ final class LogWriter {
                 try snapshots.commit()
             }
         }
-        try sync()
+        // A record that has let segments go must not be lost.
+        try sync(defersMark: defersMark && batch.removable.isEmpty)
         for epoch in batch.removable { spares.discard("\(folder)/\(LogFolder.segmentName(epoch))") }
     }
 
@@ -86,7 +91,7 @@ final class LogWriter {
         if !isSynced { mark.publish(written: SyncedMark.End(epoch: epoch, offset: end)) }
     }
 
-    private func sync() throws(RuntimeError) {
+    private func sync(defersMark: Bool = false) throws(RuntimeError) {
         guard isSynced, hasUnsynced, !faults.skipsSync else { return }
         if let most = faults.syncsUntilFailure, counters.syncs >= most {
             throw .cannotWrite(path: path, reason: "sync failed: \(String(cString: strerror(EIO)))")
@@ -94,7 +99,12 @@ final class LogWriter {
         try LogFolder.sync(fd, path: path)
         hasUnsynced = false
         counters.syncs += 1
-        mark.publish(synced: SyncedMark.End(epoch: epoch, offset: end))
+        unpublished = SyncedMark.End(epoch: epoch, offset: end)
+        if !defersMark { publishMark() }
+    }
+
+    func publishMark() {
+        if let end = unpublished.take() { mark.publish(synced: end) }
     }
 
     /// Renames the preallocated file to the new segment's name.

@@ -246,12 +246,14 @@ public final class WriteAheadLog: @unchecked Sendable {  // staging belongs to t
 
     /// Writes the staged records, and syncs them if the durability requires it.
     ///
-    /// - Parameter completion: called on the log's queue.
-    func submit(completion: @escaping @Sendable (RuntimeError?) -> Void) {
+    /// - Parameters:
+    ///   - isEmulated: whether the sync counts as under way until ``endEmulatedSync()``.
+    ///   - completion: called on the log's queue.
+    func submit(isEmulated: Bool = false, completion: @escaping @Sendable (RuntimeError?) -> Void) {
         guard let batch = spare.take() else { preconditionFailure("one batch at a time") }
         seal(into: batch)
         queue.async { [self] in
-            completion(Self.outcome { () throws(RuntimeError) in try writer.perform(batch) })
+            completion(Self.outcome { () throws(RuntimeError) in try writer.perform(batch, defersMark: isEmulated) })
         }
         inFlight = batch
     }
@@ -266,12 +268,17 @@ public final class WriteAheadLog: @unchecked Sendable {  // staging belongs to t
     }
 
     /// Writes the staged records at once, on the caller's thread; only while no submitted batch is under way.
-    func write() -> RuntimeError? {
+    func write(isEmulated: Bool = false) -> RuntimeError? {
         guard let batch = spare else { preconditionFailure("one batch at a time") }
         seal(into: batch)
         defer { batch.removeAll() }
-        return queue.sync { Self.outcome { () throws(RuntimeError) in try writer.perform(batch) } }
+        return queue.sync {
+            Self.outcome { () throws(RuntimeError) in try writer.perform(batch, defersMark: isEmulated) }
+        }
     }
+
+    /// Lets the last batch survive a ``PowerCut``. Call it before the node learns that the batch is durable.
+    func endEmulatedSync() { queue.sync { writer.publishMark() } }
 
     private static func outcome(_ body: () throws(RuntimeError) -> Void) -> RuntimeError? {
         do {

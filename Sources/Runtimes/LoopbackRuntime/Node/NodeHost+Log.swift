@@ -26,15 +26,21 @@ extension NodeHost {
         if isHolding, log.stagedBytes <= SlowDisk.promptBytes {
             // A small batch with an operation waiting for it is synced here. That is faster than waking another thread
             // and being woken by it. (A leader waits only for the others' acks and goes on meanwhile.)
-            if let error = log.write() { return halt(error) }
-            if let start { block(until: endOfSync(begun: start, bytes: bytes)) }
+            if let error = log.write(isEmulated: start != nil) { return halt(error) }
+            if let start {
+                block(until: endOfSync(begun: start, bytes: bytes))
+                log.endEmulatedSync()
+            }
             return persisted(through: submitted)
         }
         isLogBusy = true
-        log.submit { [self] error in
+        log.submit(isEmulated: start != nil) { [self] error in
             loop.perform { [self] in
                 guard let start, error == nil else { return logDidFinish(error) }
-                loop.alarms.set(at: endOfSync(begun: start, bytes: bytes)) { [unowned self] _ in logDidFinish(nil) }
+                loop.alarms.set(at: endOfSync(begun: start, bytes: bytes)) { [unowned self] _ in
+                    self.log?.endEmulatedSync()
+                    logDidFinish(nil)
+                }
             }
         }
     }
