@@ -52,7 +52,7 @@ package enum Assessment {
         let gap = Evidence(block, record).gap
         if let service = ServiceAfterFaults(block, record) {
             if let load = block.load, !load.servedInOvertime.isEmpty, block.awaitedKinds.isEmpty {
-                noteLateService(in: &record, after: load.overtimeNanoseconds)
+                noteLate(service, in: &record, after: load.overtimeNanoseconds)
             } else if let failure = service.failure, !record.isInterrupted, !TrialValidity.hasErrors(record) {
                 // If no kind was served, `TrialValidity` has more exact advice.
                 record.validity.refuse(.errors, failure)
@@ -96,14 +96,14 @@ package enum Assessment {
         return record
     }
 
-    private static func noteLateService(in record: inout TrialRecord, after overtime: UInt64) {
+    private static func noteLate(_ service: ServiceAfterFaults, in record: inout TrialRecord, after overtime: UInt64) {
         let late = "service came back only after the window"
         guard record.plan.followsEvents else {
             let seconds = (record.windowNanoseconds + overtime) / 1_000_000_000 + 3
             return record.validity.refuse(.errors, "\(late); use --duration \(seconds)s to measure the outage")
         }
         // Such a window ends soon after a write is served again, so a rare kind of operation may miss it by chance.
-        if overtime > .seconds(2) {
+        if overtime > .seconds(2) || service.wasFailingAtEnd {
             record.validity.refuse(.errors, "\(late); time the faults by the clock to measure the outage")
         }
     }

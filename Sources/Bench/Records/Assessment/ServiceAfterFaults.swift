@@ -106,6 +106,14 @@ struct ServiceAfterFaults {
         }
     }
 
+    /// Whether a kind was still failing just before the window's end. One that is merely rare has failed earlier, or never.
+    var wasFailingAtEnd: Bool {
+        let late = kindsInOutage
+        let outages = service.filter { late.contains($0.kind) }.compactMap(finalOutage)
+        return hasLastingFailures
+            || outages.contains { $0.hasFailures && $0.toNanoseconds + 200_000_000 > record.windowNanoseconds }
+    }
+
     /// Says which kind of operation didn't come back for good; nil if all did, for the clients of some side.
     var failure: String? {
         for kind in record.operations.map(\.kind) {

@@ -121,13 +121,18 @@ struct AssessmentTests {
         #expect(seen.assessed.verdict.isCorrect && seen.assessed.validity.refusals == [.errors])
     }
 
-    @Test("a kind of operation may just miss a window that ends at an event", arguments: [1, 3] as [UInt64])
-    func overtimeAfterEvents(seconds: UInt64) throws {
-        var seen = try ObservedTrial.refusingWrites(1_000..<4_000)
+    @Test(
+        "only a rare kind of operation may miss a window that ends at an event", arguments: [UInt64(1), 3],
+        [false, true])
+    func overtimeAfterEvents(seconds: UInt64, isRare: Bool) throws {
+        var seen = try ObservedTrial.observations(faults: ObservedTrial.crash) { kind, time in
+            guard kind == "put", time >= 1_000 else { return .answered }
+            return isRare && time >= 2_000 ? nil : .failed(.rejected)
+        }
         seen.measured.plan.faults = try ["served+1s kill 0", "+1s restart 0"].map { try TimedFault(parsing: $0) }
         seen.load?.servedInOvertime = ["put"]
         seen.load?.overtimeNanoseconds = .seconds(seconds)
-        #expect(seen.assessed.validity.has(.errors) == (seconds == 3))
+        #expect(seen.assessed.validity.has(.errors) == (seconds == 3 || !isRare))
     }
 
     @Test("the longest outage is that of the worst kind of operation")

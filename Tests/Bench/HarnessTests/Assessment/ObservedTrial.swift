@@ -9,9 +9,9 @@ import Verification
 enum ObservedTrial {
     static let crash = ["1s kill 0", "2s restart 0"]
 
-    /// - Parameter server: how an operation of a kind ends that is sent at a time in milliseconds.
+    /// - Parameter server: how an operation of a kind ends that is sent at a time in milliseconds; nil if none is.
     static func observations(
-        faults: [String] = [], _ server: (_ kind: String, UInt64) -> Ending = { _, _ in .answered }
+        faults: [String] = [], _ server: (_ kind: String, UInt64) -> Ending? = { _, _ in .answered }
     ) throws -> Observations {
         var plan = try RecordExamples.plan()
         plan.clients = 1
@@ -28,7 +28,7 @@ enum ObservedTrial {
             for fault in plan.faults where fault.afterNanoseconds == time {
                 recorder.availability?.beginPeriod(since: fault.text, at: time)
             }
-            let ending = server(kinds[step % 2], UInt64(10 * step))
+            guard let ending = server(kinds[step % 2], UInt64(10 * step)) else { continue }
             recorder.account.offered += 1
             recorder.ended(
                 kind: step % 2, client: 0, ending: ending, intended: time, sent: time, received: time + 100_000)
