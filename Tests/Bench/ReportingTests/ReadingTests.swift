@@ -114,6 +114,17 @@ struct ReadingTests {
         #expect(text.contains("no service for at least 4.00 s"), "\(text)")
     }
 
+    @Test("a partial outage after a second fault isn't laid on the first alone", arguments: [UInt64(1), 3])
+    func laterPartialOutage(start: UInt64) throws {
+        let second: UInt64 = 1_000_000_000
+        var record = Fixtures.raft
+        record.plan.faults = try ["1s pause 0", "3s pause 1"].map { try TimedFault(parsing: $0) }
+        record.faults = record.plan.faults.map { FaultRecord(fault: $0.text, afterNanoseconds: $0.afterNanoseconds) }
+        let outage = OutageRecord(start * second..<(start + 1) * second, hasFailures: true)
+        record.disruptions = DisruptionRecord(outages: [], partialOutages: [outage], leaders: [], inDoubt: 0)
+        #expect(FirstFault.sequel(in: ResultRow.all(of: [record])).isEmpty == (start == 1))
+    }
+
     @Test("the sides of a later partition aren't named for the first fault")
     func laterPartition() throws {
         var record = Fixtures.partitioned

@@ -98,9 +98,18 @@ struct FirstFault {
         }
     }
 
+    /// Whether a further fault had struck before the longest outage of only some operations ended.
+    private var isPartialOutageLater: Bool {
+        guard let partial = record.partialOutage else { return false }
+        return record.faults.dropFirst(1 + together.count).contains {
+            $0.failure == nil && $0.form?.isEnding != true && $0.afterNanoseconds < partial.toNanoseconds
+        }
+    }
+
     /// The words that follow the first fault's, if later faults explain some of these rows' outages; otherwise empty.
     static func sequel(in rows: [ResultRow]) -> String {
-        let isProlonged = rows.flatMap(\.records).contains { FirstFault($0)?.isOutageProlonged == true }
+        let faults = rows.flatMap(\.records).compactMap(FirstFault.init)
+        let isProlonged = faults.contains { $0.isOutageProlonged || $0.isPartialOutageLater }
         return isProlonged || Figure.laterOutage.isShown(for: rows) ? " and more faults followed" : ""
     }
 
