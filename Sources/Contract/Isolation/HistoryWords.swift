@@ -50,13 +50,15 @@ struct HistoryWords {
     func steps(of transaction: Int, on keys: Set<Int32>) -> String {
         let all = history.transactions[transaction].steps
         let chosen = all.filter { all.count <= Self.mostSteps || keys.contains(history.steps[$0].key) }
-        let shown = chosen.prefix(Self.mostSteps).map { place in
-            let step = history.steps[place]
-            guard step.isWriting else { return read(place) }
-            return "\(step.kind == .append ? "append" : "write") \(value(step.value)) to \(key(of: place))"
-        }
+        let shown = chosen.prefix(Self.mostSteps).map(text(ofStep:))
         let more = all.count - shown.count
         return (shown + (more > 0 ? ["\(more) other \(more == 1 ? "step" : "steps")"] : [])).joined(separator: ", ")
+    }
+
+    func text(ofStep place: Int) -> String {
+        let step = history.steps[place]
+        guard step.isWriting else { return read(place) }
+        return "\(step.kind == .append ? "append" : "write") \(value(step.value)) to \(key(of: place))"
     }
 
     /// `T7 (process 2)`, with its outcome unless it was answered as committed.

@@ -25,6 +25,20 @@ extension TransactionHistory {
         }
     }
 
+    /// All transactions, in the words of a counter-example.
+    package var events: [Counterexample.Event] {
+        let words = HistoryWords(self)
+        return transactions.enumerated().map { number, transaction in
+            let steps = transaction.steps.map(words.text(ofStep:)).joined(separator: ", ")
+            let outcome = transaction.outcome == .aborted ? " (aborted)" : ""
+            return Counterexample.Event(
+                actor: "process \(transaction.process)",
+                label: "\(words.name(number))\(outcome): \(steps)",
+                startNanoseconds: transaction.invoked,
+                endNanoseconds: transaction.outcome == .unknown ? nil : transaction.returned)
+        }
+    }
+
     private func text(of step: Step, isAnswered: Bool) -> String? {
         switch step.kind {
         case .append: return "[:append \(step.key) \(step.value)]"

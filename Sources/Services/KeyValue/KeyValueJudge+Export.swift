@@ -38,3 +38,17 @@ extension KeyValueJudge: ExportingJudge {
         }
     }
 }
+
+extension KeyValueJudge: ListingJudge {
+    package var events: [Counterexample.Event] {
+        history.map { operation in
+            var shown = operation
+            // A failed operation has no result to show.
+            if operation.outcome == .failed { shown.returnedNanoseconds = KeyValueOperation.never }
+            return Counterexample.Event(
+                actor: "client \(operation.client)", label: shown.description,
+                startNanoseconds: operation.invokedNanoseconds,
+                endNanoseconds: operation.hasReturned ? operation.returnedNanoseconds : nil)
+        }
+    }
+}

@@ -368,3 +368,18 @@ extension LockJudge: UserNamingJudge {
         event.label.hasPrefix("holds ") ? event.startNanoseconds : event.endNanoseconds
     }
 }
+
+extension LockJudge: ListingJudge {
+    /// The judge keeps no request that has failed, and of a refusal only its time and lock.
+    package var events: [Counterexample.Event] {
+        let numbers = numbers ?? [:]
+        var all = (holds.all + lateHolds + open.values).flatMap { $0.events(numbered: numbers[$0.lock]) }
+        all += refusals.map { $0.event }
+        for write in writes {
+            var event = write.event
+            if !write.wasAccepted { event.label = "write with token \(write.token) → refused" }
+            all.append(event)
+        }
+        return all
+    }
+}

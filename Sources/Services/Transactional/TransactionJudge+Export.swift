@@ -26,3 +26,7 @@ extension TransactionJudge: ExportingJudge {
         return findings?.verdict(at: level).isViolated == true
     }
 }
+
+extension TransactionJudge: ListingJudge {
+    package var events: [Counterexample.Event] { piece.history.events }
+}

@@ -45,6 +45,7 @@ struct Suspicions {
         case .deadNode:
             !outcome.wasStarved && (outcome.round.isRepeat || !defect.summary.contains(/signal 9\b|code 137/))
         case .noService: !outcome.wasStarved && (outcome.round.isRepeat || outcome.lacksNode)
+        case .doubt: false
         }
     }
 
@@ -62,7 +63,8 @@ struct Suspicions {
 extension RoundOutcome {
     /// Whether it has failed, and a node has said that its address is taken.
     fileprivate var lacksPort: Bool {
-        let lines = defect?.kind == .wrongAnswer ? [] : record?.evidence?.lines.map(\.text) ?? []
+        let hasFailed = defect?.kind == .deadNode || defect?.kind == .noService
+        let lines = hasFailed ? record?.evidence?.lines.map(\.text) ?? [] : []
         return (lines + [error.map { "\($0)" } ?? ""]).contains { line in
             ["already in use", "address in use", "addrinuse"].contains { line.lowercased().contains($0) }
         }

@@ -35,7 +35,8 @@ package struct TortureRun {
         scheduler.environment.hidesNodeOutput = true
         // Small segments change often.
         scheduler.environment.nodeArguments = ["--segment-bytes", "\(256 << 10)"] + options.plantedArguments
-        scheduler.environment.evidence = EvidenceShelf(in: scheduler.environment.dataFolder, capacity: 64)
+        scheduler.environment.evidence = EvidenceShelf(
+            in: scheduler.environment.dataFolder, capacity: 64, roomForDoubts: 8)
         let pool = RoundPool(scheduler, options)
         defer { pool.drain() }
         let summaries = try search(in: pool, interruption, progress).map { search in
@@ -72,7 +73,10 @@ package struct TortureRun {
     private func conclude(_ search: SystemSearch, _ shrinker: Shrinker) throws -> TortureSummary {
         var summary = search.summary
         guard let found = search.suspicions.finding else {
-            summary.round = try search.suspicions.doubt.flatMap { try keep($0.outcome) }
+            guard var doubt = search.suspicions.doubt else { return summary }
+            // Its page must not announce a finding.
+            doubt.outcome.record?.evidence?.defect = Defect(.doubt, doubt.reason)
+            summary.round = try keep(doubt.outcome)
             return summary
         }
         // A second Ctrl-C ends the process, so the finding is saved first.

@@ -7,6 +7,16 @@ import Workload
 
 @Suite("The exported history of a store")
 struct KeyValueExportTests {
+    @Test("the listed history names clients as faults do, and shows no answer to a read that failed")
+    func listing() throws {
+        var judge = KeyValueJudge(options: WorkloadOptions(mix: try OperationMix(parsing: "get=1")))
+        let read = KeyValueNote(.get, .register, 0, argument: 0)
+        judge.record(client: 2, user: 2, read, .failed, result: 0, sent: 1, received: 2)
+        let naming = ClientNaming(of: judge, .interleaved(clients: 3, usersPerClient: 1))
+        let event = try #require(naming.applied(toHistory: judge.events).first)
+        #expect(event.actor == "c2" && event.label.hasSuffix("→ ? failed") && event.endNanoseconds == 2)
+    }
+
     @Test("random histories keep their verdict", arguments: ConsistencyModel.allCases)
     func random(model: ConsistencyModel) throws {
         let options = WorkloadOptions(mix: try OperationMix(parsing: "get=1"))

@@ -47,6 +47,15 @@ struct LockExportTests {
         #expect(try run.violations() == [grant == 20, grant == 20])
     }
 
+    @Test("the listed history shows a release after the lease, and both numbers of a lock")
+    func listing() throws {
+        var run = try Run(.withinLeases)
+        run.hold(0, lock: 7, from: 10, to: 50)
+        let name = "lock 7 (the checker's lock 0) token 1"
+        let expected = ["acquire \(name) → granted", "holds \(name)", "release \(name), after its lease → released"]
+        #expect(run.judge.events.map(\.label) == expected)
+    }
+
     @Test("a hold without a length, within another hold, stays a violation")
     func emptyHold() throws {
         var run = try Run(.withinLeases)

@@ -33,7 +33,7 @@ struct EvidenceKeeper {
 
     /// Nil if the trial has no defect, or the shelf is full.
     func evidence(of seen: Observations, under load: TrialLoad) -> EvidenceRecord? {
-        guard let defect = seen.defect, let folder = shelf.newPath() else { return nil }
+        guard let defect = seen.defect ?? doubt(in: seen), let folder = shelf.newPath() else { return nil }
         var evidence = EvidenceRecord(of: defect, leaders: seen.leaders)
         evidence.staging = folder
         do {
@@ -46,8 +46,13 @@ struct EvidenceKeeper {
         }
         // Servers that stay up have lost the load's data by now.
         if seen.servers?.staysUp != true { keepData(in: folder, &evidence) }
-        evidence.add("history.edn", unless: obstacle(toHistoryOf: seen, load) ?? writeHistory(of: load, to: folder))
+        keepHistory(of: load, seen, in: folder, &evidence)
         return evidence
+    }
+
+    private func doubt(in seen: Observations) -> Defect? {
+        guard shelf.takesDoubts, !seen.isInterrupted else { return nil }
+        return seen.doubt.map { Defect(.doubt, $0) }
     }
 
     private func keepOutput(of node: Int, _ seen: Observations, in folder: String, _ evidence: inout EvidenceRecord)
@@ -83,11 +88,32 @@ struct EvidenceKeeper {
         }
     }
 
-    private func obstacle(toHistoryOf seen: Observations, _ load: TrialLoad) -> String? {
+    private func keepHistory(
+        of load: TrialLoad, _ seen: Observations, in folder: String, _ evidence: inout EvidenceRecord
+    ) {
+        guard !seen.isInterrupted else { return evidence.omissions.append("the history: the trial was interrupted") }
         guard load.status().begun <= Self.mostOperations else {
-            return "it has more than \(Self.mostOperations) operations; --histories writes it"
+            return evidence.omissions.append(
+                "the history: it has more than \(Self.mostOperations) operations; --requests limits them")
         }
-        return seen.isInterrupted ? "the trial was interrupted" : nil
+        // The page counts from the same time.
+        let example = seen.history?.verdicts.lazy.compactMap(\.verdict.counterexample).first
+        let origin = (seen.faults.isEmpty ? example?.events.first?.startNanoseconds : nil) ?? seen.windowStart
+        evidence.add("history.tsv", unless: listHistory(of: load, since: origin, in: folder))
+        evidence.add("history.edn", unless: writeHistory(of: load, to: folder))
+    }
+
+    /// - Returns: why the history wasn't listed; nil if it was.
+    private func listHistory(of load: TrialLoad, since origin: UInt64, in folder: String) -> String? {
+        guard let events = load.events else {
+            return "only stores, lock services, banks and transactions have such a file, without MPI"
+        }
+        do {
+            try AtomicFile.write(HistoryListing.text(of: events, origin: origin), to: "\(folder)/history.tsv")
+            return nil
+        } catch {
+            return "\(error)"
+        }
     }
 
     /// - Returns: why the history wasn't written; nil if it was.
@@ -95,7 +121,7 @@ struct EvidenceKeeper {
         guard let judge = load.exporter else {
             return "only stores, lock services and transactions have such a file, without MPI"
         }
-        if let objection = type(of: judge).objection(toExporting: load.plan.workload) { return objection }
+        if let objection = HistoryExport.objection(of: type(of: judge), toLoadsOf: load.plan) { return objection }
         return HistoryExport.write(judge, to: "\(folder)/history.edn") { _ in }
     }
 }

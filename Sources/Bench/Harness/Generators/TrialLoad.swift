@@ -2,6 +2,7 @@ import LoadGeneration
 import Measurement
 import ProtocolKit
 import Records
+import Verification
 import Synchronization
 import Workload
 
@@ -81,6 +82,11 @@ final class TrialLoad: @unchecked Sendable {  // other threads only send orders
     /// The judge of a load in this process that has ended, if it can write its history out.
     var exporter: (any ExportingJudge)? {
         (parts[0] as? LocalPart)?.group.history.flatMap { history in history.exclusively { history.exporter } }
+    }
+
+    /// The operations for people to read; nil if no judge in this process can list them.
+    var events: [Counterexample.Event]? {
+        (parts[0] as? LocalPart)?.group.history.flatMap { history in history.exclusively { history.events } }
     }
 
     func close() { for wait in parts.map({ $0.close() }) { wait() } }

@@ -33,8 +33,12 @@ package struct HistoryExport: Sendable {
         guard trial.isJudged, !trial.runsInSimulator, trial.ranks == nil else {
             return "a history is written only of a judged trial on sockets, without MPI"
         }
+        return Self.objection(of: judge, toLoadsOf: trial) ?? obstacle(at: path(of: trial))
+    }
+
+    static func objection(of judge: any ExportingJudge.Type, toLoadsOf trial: PlannedTrial) -> String? {
         let loads = [trial.workload] + (0..<trial.clients).map(trial.load(ofClient:))
-        return loads.lazy.compactMap(judge.objection).first ?? obstacle(at: path(of: trial))
+        return loads.lazy.compactMap(judge.objection).first
     }
 
     private func path(of trial: PlannedTrial) -> String { "\(folder)/\(ResultsFolder.fileStem(of: trial)).edn" }

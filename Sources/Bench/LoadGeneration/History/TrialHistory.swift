@@ -26,6 +26,8 @@ package class TrialHistory: @unchecked Sendable {  // guarded by `exclusively`
     package func finished() -> FinishedHistory { .none }
     /// The judge, if it can write its history out.
     package var exporter: (any ExportingJudge)? { nil }
+    /// The operations for people to read; nil if the judge can't list them.
+    package var events: [Counterexample.Event]? { nil }
     var convergingJudge: (any ConvergingJudge)? { nil }
 
     /// The violations that a new judge finds in this process's journals alone. It needs no guard.
@@ -61,6 +63,11 @@ final class ServiceHistory<Judge: HistoryJudge>: TrialHistory, @unchecked Sendab
     override var heldRecords: Int? { judge?.heldCount }
 
     override var exporter: (any ExportingJudge)? { judge as? any ExportingJudge }
+
+    override var events: [Counterexample.Event]? {
+        guard let judge, let listing = judge as? any ListingJudge else { return nil }
+        return ClientNaming(of: judge, numbering).applied(toHistory: listing.events)
+    }
 
     override var convergingJudge: (any ConvergingJudge)? { judge as? any ConvergingJudge }
 

@@ -6,6 +6,8 @@ package struct Defect: Sendable, Hashable, Codable {
         case deadNode = "dead node"
         /// Service didn't come back after the faults.
         case noService = "no service"
+        /// The trial couldn't be proved correct. That is no finding, and only labels the evidence that a search keeps.
+        case doubt
     }
 
     package var kind: Kind

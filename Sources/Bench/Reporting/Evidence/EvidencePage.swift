@@ -11,11 +11,17 @@ package enum EvidencePage {
     static func story(of record: TrialRecord, _ defect: Defect) -> [Block] {
         if let story = ViolationStory(record) { return story.blocks }
         let headline = Sentence(
-            topic: defect.kind.rawValue.uppercased(), text: "\(defect.summary) (\(record.plan.variant)).", tone: .bad)
+            topic: defect.kind.rawValue.uppercased(), text: "\(defect.summary) (\(record.plan.variant)).",
+            tone: defect.kind == .doubt ? .doubt : .bad)
         let dead = record.incidents?.first { $0.end != nil }?.node
         let last = (record.evidence?.lines ?? []).filter { $0.node == dead }
-        return [.sentences([headline])]
+        return [.sentences([headline] + (defect.kind == .deadNode ? [] : mainError(of: record)))]
             + (last.isEmpty ? [] : [.paragraph("Its last lines:"), .code(cause(among: last))])
+    }
+
+    private static func mainError(of record: TrialRecord) -> [Sentence] {
+        guard let error = record.serverErrors?.max(by: { $0.count < $1.count }) else { return [] }
+        return [Sentence(topic: "Most frequent error", text: "\(error).")]
     }
 
     /// The last lines of a node that died. A long stack may follow the line that says why.

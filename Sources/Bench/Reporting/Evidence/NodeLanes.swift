@@ -43,8 +43,7 @@ struct NodeLanes {
     /// A node's own lines, between its faults, its times as the leader and its wrong answers.
     func text(of node: Int) -> String {
         var lines: [(time: Double, text: String)] = []
-        for (time, fault) in faults
-        where fault.isPartition || fault == .heal || fault.nodes.contains(NodeID(UInt32(node))) {
+        for (time, fault) in faults where fault.concerns(node) {
             lines.append((time, "▶ fault: \(fault)"))
         }
         for leader in evidence.leaders where leader.node == node {
@@ -135,5 +134,13 @@ struct NodeLanes {
                 + (operations.isEmpty
                     ? "" : " The other dots are the operations above: red if wrong, amber if unanswered."),
             drawing: .canvas(canvas))
+    }
+}
+
+extension Fault {
+    /// Faults of clients and of the network concern every node.
+    fileprivate func concerns(_ node: Int) -> Bool {
+        if case .client = self { return true }
+        return isPartition || self == .heal || nodes.contains(NodeID(UInt32(node)))
     }
 }

@@ -43,6 +43,23 @@ package struct ClientNaming: Sendable {
         return named
     }
 
+    /// Renames the actors of a whole history. Finding the node of each event would take too long.
+    @inline(never) @_semantics("optimize.no.crossmodule")
+    package func applied(toHistory events: [Counterexample.Event]) -> [Counterexample.Event] {
+        guard let judge else { return events }
+        var users: [String: Int] = [:]
+        for actor in Set(events.lazy.map { $0.actor }) {
+            users[actor] = Int(actor.drop { !$0.isNumber }).flatMap(judge.user(numbered:))
+        }
+        let ofClient = Dictionary(grouping: users.values) { numbering.seat(of: $0).client }.mapValues(Set.init)
+        let names = users.mapValues { name(of: $0, among: ofClient[numbering.seat(of: $0).client] ?? []) }
+        return events.map { event in
+            var named = event
+            named.actor = names[event.actor] ?? event.actor
+            return named
+        }
+    }
+
     private func applied(to verdict: Verdict) -> Verdict {
         guard let judge, var example = verdict.counterexample else { return verdict }
         let mention = /\b(?:client|user|process) (\d+)/

@@ -55,9 +55,10 @@ struct TortureTests {
                 grep -c 'diary &lt;b&gt;' index.html
                 tar -tzf node-0-data.tar.gz | grep -c log
                 coordbench check history.edn --model kv >&2; echo $?
+                grep -c -m 1 '\tc[0-9.]*\tput k' history.tsv
                 grep -rl sesame ../.. ../../../results
                 """)
-        #expect(result.output == "4\n4\n2\n2\n1\n4\n", "\(result.testDescription)")
+        #expect(result.output == "4\n4\n2\n2\n1\n4\n1\n", "\(result.testDescription)")
     }
 
     @Test("a finding is repeated", .needs("python3"), .enabled(if: Tier.isAll))

@@ -109,3 +109,7 @@ public struct OrderedKeyValueJudge: HistoryJudge {
 extension OrderedKeyValueJudge: UserNamingJudge {
     package func user(numbered number: Int) -> Int? { judge.user(numbered: number) }
 }
+
+extension OrderedKeyValueJudge: ListingJudge {
+    package var events: [Counterexample.Event] { judge.events }
+}
