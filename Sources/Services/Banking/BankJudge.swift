@@ -24,6 +24,8 @@ public struct BankJudge: HistoryJudge {
     private var transfers = RunList<TransferRecord>()
     private var audits = RunList<AuditRecord>()
     private var final: [Int64?]
+    /// When the last of the final balances were read.
+    private var finalRead: (user: Int, sent: UInt64, received: UInt64)?
     private var others = 0
     /// The partial transfers that audits have seen, if the isolation level allows them.
     private var halfDone: HalfDoneTransfers
@@ -63,7 +65,7 @@ public struct BankJudge: HistoryJudge {
         client: Int, user: Int, note operation: BankOperation, completion: Completion<BankResult>, sent: UInt64,
         received: UInt64
     ) {
-        if !isBeforeLoad { refusals.note(completion, sent: sent, received: received) }
+        if !isBeforeLoad, !refusals.secondTries.haveBegun { refusals.note(completion, sent: sent, received: received) }
         switch (operation, completion) {
         case (.transfer(let id, let from, let to, let count, let amount), _):
             let outcome = Self.outcome(completion)
@@ -73,16 +75,20 @@ public struct BankJudge: HistoryJudge {
                 returnedNanoseconds: outcome == .indeterminate ? .max : received)
             if SecondTries.includes(transfer), !final.contains(nil) {
                 others += 1
-                return refusals.secondTries.record(transfer, isRefused: Self.lacksFunds(completion))
+                return refusals.secondTries.record(transfer, abortedFor: Self.reason(completion))
             }
             if outcome == .committed, BankOperationKind(operation) != .local {
                 halfDone.move(amount * Int64(count), from: sent, to: received)
             }
             funds.record(transfer, completion)
-            if case .answered(.aborted(let reason)) = completion, let openedAt, sent >= openedAt {
-                refusals.record(transfer, abortedFor: reason)
+            if outcome != .committed, let openedAt, sent >= openedAt {
+                refusals.record(transfer, abortedFor: Self.reason(completion))
             }
             transfers.append(transfer)
+        case (.balances, _) where refusals.secondTries.haveBegun:
+            others += 1
+            if case .answered = completion { return }
+            refusals.secondTries.failedReads += 1
         case (.balances(let first, _), .answered(.values(let values))) where unread > 0 && isBeforeLoad:
             others += 1
             takeOpening(values, from: Int(first))
@@ -99,6 +105,7 @@ public struct BankJudge: HistoryJudge {
             halfDone.audit(total)
         case (.balances(let first, _), .answered(.values(let values))):
             others += 1
+            finalRead = (user, sent, received)
             for (offset, value) in values.enumerated() where Int(first) + offset < accounts {
                 final[Int(first) + offset] = value
             }
@@ -139,8 +146,8 @@ public struct BankJudge: HistoryJudge {
         }
     }
 
-    private static func lacksFunds(_ completion: Completion<BankResult>) -> Bool {
-        if case .answered(.aborted(.insufficientFunds)) = completion { true } else { false }
+    private static func reason(_ completion: Completion<BankResult>) -> AbortReason? {
+        if case .answered(.aborted(let reason)) = completion { reason } else { nil }
     }
 
     /// The least that each account has after the load; nil unless all final balances are read.
@@ -240,5 +247,27 @@ public struct BankJudge: HistoryJudge {
 extension BankJudge: UserNamingJudge {}
 
 extension BankJudge: DoubtingJudge {
-    package var secondTries: [[any Sendable]] { finalFunds.map(refusals.secondTries.waves) ?? [] }
+    package func secondTries(inWave wave: Int) -> [any Sendable] {
+        finalFunds.map { refusals.secondTries.operations(inWave: wave, within: $0) } ?? []
+    }
+}
+
+extension BankJudge: ListingJudge {
+    package var events: [Counterexample.Event] {
+        let unfunded = refusals.unfunded
+        var all = transfers.map { $0.event(abortedFor: unfunded.contains($0.transaction) ? .insufficientFunds : nil) }
+        all += audits.map { $0.event }
+        all += refusals.secondTries.events
+        guard let finalRead else { return all }
+        let used = Set(transfers.flatMap { [Int($0.from), Int($0.to)] })
+        for case (let account, let balance?) in final.enumerated()
+        where used.contains(account) || balance != balances[account] {
+            all.append(
+                Counterexample.Event(
+                    actor: "client \(finalRead.user)",
+                    label: "balance of \(account) → \(balance); it began with \(balances[account])",
+                    startNanoseconds: finalRead.sent, endNanoseconds: finalRead.received))
+        }
+        return all
+    }
 }

@@ -50,6 +50,9 @@ struct RefusalEvidence: Sendable {
         lagNanoseconds = promise.isolation.hidesHalfDone ? .milliseconds(250) : .seconds(5)
     }
 
+    /// The ids of the transfers that found no funds since the last check.
+    var unfunded: Set<UInt64> { Set(refusals.lazy.map { $0.transaction }) }
+
     /// Takes the end of any operation.
     mutating func note(_ completion: Completion<BankResult>, sent: UInt64, received: UInt64) {
         let isSlow = received - min(sent, received) > min(lagNanoseconds, .seconds(1))
@@ -58,22 +61,24 @@ struct RefusalEvidence: Sendable {
         troubledSeconds.formUnion(seconds.prefix(600))
     }
 
-    /// Takes a transfer that was sent after the accounts were opened.
-    mutating func record(_ transfer: TransferRecord, abortedFor reason: AbortReason) {
-        guard transfer.lastAccount < opening.count, reason == .insufficientFunds || reason == .noSuchAccount else {
-            return
+    /// Takes a transfer that was sent after the accounts were opened, and wasn't seen to commit.
+    mutating func record(_ transfer: TransferRecord, abortedFor reason: AbortReason?) {
+        guard transfer.lastAccount < opening.count else { return }
+        switch reason {
+        case .insufficientFunds:
+            refused += 1
+            refusals.append(transfer)
+            secondTries.doubted.note(refusal: transfer)
+        case .noSuchAccount:
+            refused += 1
+            violation = violation ?? transfer.lostAccount
+        default: secondTries.doubted.note(abort: transfer)
         }
-        refused += 1
-        guard reason == .insufficientFunds else {
-            return object(to: transfer, "lost account: one that had been opened was said not to exist")
-        }
-        refusals.append(transfer)
-        secondTries.note(refusal: transfer)
     }
 
     /// - Parameter funds: the least that each account had after the load.
     mutating func checkSecondTries(within funds: [Int64]) {
-        violation = violation ?? secondTries.falseRefusal(within: funds)
+        violation = violation ?? secondTries.violation(within: funds)
         doubt = secondTries.doubt(within: funds) ?? doubt
     }
 
@@ -118,7 +123,7 @@ struct RefusalEvidence: Sendable {
 
     private func forEachEvent(of transfers: ArraySlice<TransferRecord>, _ body: (Event) -> Void) {
         for event in pending { body(event) }
-        let unfunded = Set(refusals.lazy.map { $0.transaction })
+        let unfunded = unfunded
         for transfer in transfers {
             // A transfer that found no money holds none after its answer. Otherwise each lie would excuse the next.
             let lag = unfunded.contains(transfer.transaction) ? 0 : lagNanoseconds
@@ -142,7 +147,10 @@ struct RefusalEvidence: Sendable {
         let least = opening[Int(refusal.from)] &- asked
         guard least &+ due >= cost, violation == nil else { return }
         let claim = "account \(refusal.from) was said to lack the funds for \(cost)"
-        if least >= cost { return object(to: refusal, "false refusal: \(claim), and had at least \(least &+ cost)") }
+        guard least < cost else {
+            violation = refusal.falseRefusal("\(claim), and had at least \(least &+ cost)")
+            return
+        }
         guard doubt == nil, !isNearTrouble(refusal) else { return }
         doubt =
             "\(claim), and had at least \(least &+ due &+ cost) unless money arrived over \(lagNanoseconds / 1_000_000) ms late"
@@ -154,15 +162,30 @@ struct RefusalEvidence: Sendable {
         return near.contains { troubledSeconds.contains($0) }
     }
 
-    private mutating func object(to refusal: TransferRecord, _ summary: String) {
-        violation = violation ?? Counterexample(summary: summary, events: [refusal.event.asOffender])
-    }
-
     /// The verdict on `true-refusals`; nil if all are explained, which doesn't prove them true.
     var verdict: JudgedProperty? {
         guard let verdict = violation.map(Verdict.violated) ?? doubt.map({ .unknown(reason: $0) }) else { return nil }
         return JudgedProperty(
             property: "true-refusals", verdict: verdict,
             basis: "\(refused) transfers refused for a lack of funds or of an account")
+    }
+}
+
+extension TransferRecord {
+    func falseRefusal(_ claim: String) -> Counterexample {
+        Counterexample(summary: "false refusal: \(claim)", events: [event(abortedFor: .insufficientFunds).asOffender])
+    }
+
+    var lostAccount: Counterexample {
+        Counterexample(
+            summary: "lost account: one that had been opened was said not to exist",
+            events: [event(abortedFor: .noSuchAccount).asOffender])
+    }
+
+    func event(abortedFor reason: AbortReason?) -> Counterexample.Event {
+        var told = event
+        if reason == .insufficientFunds { told.label += " for a lack of funds" }
+        if reason == .noSuchAccount { told.label += " for a missing account" }
+        return told
     }
 }

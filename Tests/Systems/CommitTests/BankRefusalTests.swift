@@ -35,6 +35,30 @@ struct BankRefusalTests {
                 sent: .seconds(4), received: .seconds(5))
         }
 
+        /// Answers all waves, and returns the amounts that were tried.
+        mutating func answerSecondTries(_ bank: (_ wave: Int) -> Completion<BankResult>) -> [Int64] {
+            var amounts: [Int64] = []
+            var ids: Set<UInt64> = []
+            for wave in 0..<100 {
+                let tries = judge.secondTries(inWave: wave).compactMap { $0 as? BankOperation }
+                if tries.isEmpty { break }
+                for transfer in tries {
+                    guard case .transfer(let id, _, _, _, let amount) = transfer else {
+                        // These balances must not count as the final ones.
+                        #expect(transfer == .balances(first: 0, count: 2) && wave % 2 == 1)
+                        end(with: [0, 2_000])
+                        continue
+                    }
+                    #expect(ids.insert(id).inserted)
+                    amounts.append(amount)
+                    judge.record(
+                        client: 0, user: 0, note: transfer, completion: bank(wave / 2), sent: .seconds(6),
+                        received: .seconds(7))
+                }
+            }
+            return amounts
+        }
+
         var verdict: String? {
             judge.verdicts(budgetNanoseconds: .seconds(60)).first { $0.property == "true-refusals" }?.verdict.word
         }
@@ -94,29 +118,73 @@ struct BankRefusalTests {
         #expect(history.verdict == (lies ? "violated" : nil))
     }
 
-    @Test(
-        "a refusal that late money explains is tried again after the load, and its payer is drained",
-        arguments: [(nil, nil), (0, "violated"), (1, "unknown")] as [(Int?, String?)])
-    func secondTry(refusedWave: Int?, expected: String?) throws {
+    /// Late money explains the last transfer's end. Its payer is left with 500.
+    private func doubtful(_ completion: Completion<BankResult>) throws -> History {
         var history = try History()
         history.pay(10, .answered(.committed), at: 1)
         history.pay(5, from: 1, .answered(.committed), at: 2)
-        history.pay(1, refused, at: 3)
-        #expect(history.judge.secondTries.isEmpty)
+        history.pay(1, completion, at: 3)
+        #expect(history.judge.secondTries(inWave: 0).isEmpty)
         history.end(with: [500, 1_500])
-        let tries = history.judge.secondTries.joined().compactMap { $0 as? BankOperation }
-        #expect(
-            tries == [
-                .transfer(id: 16 | 2 << 30, from: 0, to: 1, amount: 100),
-                .transfer(id: 16 | 3 << 30, from: 0, to: 1, amount: 400),
-            ])
-        for (wave, transfer) in tries.enumerated() {
-            history.judge.record(
-                client: 0, user: 0, note: transfer, completion: wave == refusedWave ? refused : .answered(.committed),
-                sent: .seconds(6), received: .seconds(7))
-        }
+        return history
+    }
+
+    @Test(
+        "a doubted refusal is repeated after the load, and its payer is drained, until the bank commits",
+        arguments: [
+            ("ok", [100, 400], nil), ("refused", [100], "violated"), ("ok refused", [100, 400], "unknown"),
+            ("missing", [100], "violated"), ("conflict refused", [100, 100], "violated"),
+            ("conflict ok", [100, 100, 400], nil), ("silent ok", [100, 100, 300], nil), ("ok silent", [100, 400], nil),
+            ("ok conflict refused ok", [100, 400, 400, 400], nil), ("silent", [100, 100, 100, 100, 100], "unknown"),
+            ("conflict", Array(repeating: 100, count: 24), "unknown"),
+            ("failed", Array(repeating: 100, count: 5), "unknown"),
+            ("conflict conflict refused", Array(repeating: 100, count: 24), "unknown"),
+        ] as [(String, [Int64], String?)])
+    func secondTry(answers: String, amounts: [Int64], expected: String?) throws {
+        let meanings: [Substring: Completion<BankResult>] = [
+            "ok": .answered(.committed), "refused": refused, "missing": .answered(.aborted(.noSuchAccount)),
+            "conflict": .answered(.aborted(.lockConflict)), "silent": .indeterminate(.timedOut),
+            "failed": .failed(.rejected),
+        ]
+        let script = try answers.split(separator: " ").map { try #require(meanings[$0]) }
+        var history = try doubtful(refused)
+        let tried = history.answerSecondTries { script[min($0, script.count - 1)] }
+        #expect(tried == amounts)
         #expect(history.verdict == expected)
         #expect(history.judge.verdicts(budgetNanoseconds: .seconds(60))[0].verdict == .correct)
+    }
+
+    @Test(
+        "an account whose transfers still abort or fail after the load is no pass", arguments: [3, 100], [false, true])
+    func lastingAbort(waves: Int, fails: Bool) throws {
+        let end: Completion<BankResult> = fails ? .failed(.overloaded) : .answered(.aborted(.lockConflict))
+        var history = try doubtful(end)
+        _ = history.answerSecondTries { $0 < waves ? end : .answered(.committed) }
+        #expect(history.verdict == (waves == 3 ? nil : "unknown"))
+    }
+
+    @Test("money that an abort has left reserved is no pass")
+    func leakedReservation() throws {
+        var history = try doubtful(.answered(.aborted(.lockConflict)))
+        let tried = history.answerSecondTries { $0 == 0 ? .answered(.committed) : refused }
+        #expect(tried == [100, 400] && history.verdict == "unknown")
+    }
+
+    @Test("the listed history has each transfer with its reason, and the final balances")
+    func listing() throws {
+        let labels = try doubtful(refused).judge.events.map(\.label)
+        #expect(labels.count == 18 && labels[15].hasSuffix("for a lack of funds"))
+        #expect(labels[16] == "balance of 0 → 500; it began with 1000")
+    }
+
+    @Test("a payer that is too poor for a repeat must answer its drain")
+    func unansweredDrain() throws {
+        var history = try History()
+        history.pay(9, .answered(.committed), at: 1)
+        history.pay(1, refused, at: 3)
+        history.end(with: [100, 1_900])
+        let tried = history.answerSecondTries { _ in .indeterminate(.timedOut) }
+        #expect(tried == [100] && history.verdict == "unknown")
     }
 
     @Test("money that a transfer without an answer may still take pays for no second try", arguments: [3, 4])
@@ -126,7 +194,8 @@ struct BankRefusalTests {
         history.pay(hundreds, .indeterminate(.timedOut), at: 2)
         history.pay(1, refused, at: 3)
         history.end(with: [500, 1_500])
-        #expect(history.judge.secondTries[0].count == (hundreds == 3 ? 1 : 0))
+        let tried = history.answerSecondTries { _ in .answered(.committed) }
+        #expect(tried == (hundreds == 3 ? [100, 100] : [100]))
     }
 
     @Test("money may arrive late, and much later near a failure", arguments: [false, true])

@@ -90,14 +90,19 @@ extension LoadSession {
         }
     }
 
-    /// Only their answers are evidence, so those that fail aren't sent a third time.
+    /// The judge decides what their failures mean. Later waves go one at a time and pause longer, so conflicts pass.
     private func sendSecondTries(wave: Int) {
         guard phase == .epilogue, plan.isUsersOwn, plan.isJudged, share.generator == 0, !scripts.lacksAnswers,
             !isInterrupted
         else { return awaitConvergence() }
-        scripts.run(count: service.prepare(.secondTries(wave: wave)), mustSucceed: false) { [unowned self] _ in
+        let count = service.prepare(.secondTries(wave: wave))
+        guard count > 0 else { return awaitConvergence() }
+        let depth = wave < 12 ? plan.clients : 1
+        scripts.run(count: count, mustSucceed: false, depth: depth) { [unowned self] _ in
             scripts.forgetFailures()
-            if wave == 0 { sendSecondTries(wave: 1) } else { awaitConvergence() }
+            loop.alarms.set(at: MonotonicClock.now() + .milliseconds(5 * UInt64(wave))) { [unowned self] _ in
+                if phase == .epilogue { sendSecondTries(wave: wave + 1) }
+            }
         }
     }
 

@@ -48,7 +48,7 @@ final class ScriptRunner {
     private var count = 0
     /// The most operations under way at present. It falls while they time out.
     private var room = 1
-    private var fullRoom: Int { count <= 2 * Self.depth ? 1 : Self.depth }
+    private var fullRoom = 1
     private var unsent = 0..<0
     /// The operations that the script has given up before it sent them.
     private var dropped = 0..<0
@@ -81,8 +81,12 @@ final class ScriptRunner {
     var isBusy: Bool { !underWay.isEmpty }
 
     /// Runs the operations `0..<count`, in place of any earlier script.
-    func run(count: Int, mustSucceed: Bool, then done: @escaping (Failure?) -> Void) {
+    ///
+    /// - Parameter depth: the most operations at once, if their order doesn't matter.
+    func run(count: Int, mustSucceed: Bool, depth: Int? = nil, then done: @escaping (Failure?) -> Void) {
         abandon()
+        let usual = count <= 2 * Self.depth ? 1 : Self.depth
+        fullRoom = min(Self.depth, depth ?? usual)
         (self.count, unsent, dropped, isUnanswered, failedPlaces) = (count, 0..<count, 0..<0, count > 0, [])
         begin(mustSucceed ? .mustSucceed : .once, then: done)
     }

@@ -268,8 +268,8 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     }
 
     private func secondTries(inWave wave: Int) -> [Operation] {
-        let waves = judged.lock.withLock { (judged.judge as? any DoubtingJudge)?.secondTries }
-        return waves?.dropFirst(wave).first?.compactMap { $0 as? Operation } ?? []
+        let tries = judged.lock.withLock { (judged.judge as? any DoubtingJudge)?.secondTries(inWave: wave) }
+        return tries?.compactMap { $0 as? Operation } ?? []
     }
 
     func makeLockVisits() -> LockVisits? { side?.makeLockVisits() }
@@ -280,7 +280,11 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         invoke(client(ofScripted: place), id, scripted[place], now)
     }
 
-    private func client(ofScripted place: Int) -> Int { (firstScriptClient + place) % clients.count }
+    private func client(ofScripted place: Int) -> Int {
+        // A try may have failed only because its client's node is down.
+        let shift = if case .secondTries(let wave) = part { wave / 2 } else { 0 }
+        return (firstScriptClient + place + shift) % clients.count
+    }
 
     // MARK: The history
 

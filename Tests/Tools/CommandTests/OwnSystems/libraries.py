@@ -14,6 +14,8 @@ FREE = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', K
 
 
 def transfer(request):
+    if way == "conflicts" and request["msg_id"] % 4 == 3 or way == "stuck" and request["from"] == 0:
+        return {"type": "error", "code": 30}
     if accounts[request["from"]] < request["amount"] and way != "overdraft":
         return REFUSED
     if way == "stingy" and request["msg_id"] % 50 == 49:
