@@ -6,6 +6,7 @@ struct SearchAccount {
     private static let least = (rounds: 5, operations: UInt64(1_000))
 
     private(set) var rounds = 0
+    private(set) var starvedRounds = 0
     /// All other counts are those of the rounds that were proved correct.
     private(set) var provedRounds = 0
     private(set) var operations: UInt64 = 0
@@ -18,10 +19,12 @@ struct SearchAccount {
     private(set) var tally = CommandTally()
     /// For each kind, why it has missed in each round in which it did.
     private var misses: [FaultKind: [String]] = [:]
-    private var latestGap: String?
+    /// Why the last such round wasn't proved.
+    private(set) var latestGap: String?
 
     mutating func add(_ outcome: RoundOutcome) {
         rounds += 1
+        if outcome.wasStarved { starvedRounds += 1 }
         guard outcome.isProved else {
             latestGap = outcome.record?.verdict.reason ?? latestGap
             guard outcome.defect == nil, let missed = outcome.faults.first(where: { $0.failure != nil }),

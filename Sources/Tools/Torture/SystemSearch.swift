@@ -106,8 +106,17 @@ struct SystemSearch {
         summary.commands = account.tally.words
         summary.notes = reasonToRunAlone.map { ["Rounds ran one at a time: \($0). --jobs overrides that."] } ?? []
         if account.longestFaultNanoseconds > 0 {
+            let milliseconds = account.longestFaultNanoseconds / .milliseconds(1)
+            let length = milliseconds < 1_000 ? "\(milliseconds) ms" : "about \(milliseconds / 1_000) s"
+            summary.notes.append("The longest fault lasted \(length).")
+        }
+        if let reason = account.latestGap, suspicions.doubt == nil, 2 * account.provedRounds >= account.rounds {
+            summary.notes.append("In the last round that wasn't proved, \(reason).")
+        }
+        if account.starvedRounds > 0 {
             summary.notes.append(
-                "The longest fault lasted about \(max(1, account.longestFaultNanoseconds / .seconds(1))) s.")
+                "The machine was starved in \(account.starvedRounds) of the rounds. A quiet one tries more, and aims better."
+            )
         }
         if subject.plain.isUsersOwn, subject.plain.nodes >= 3, !subject.hasLeader {
             summary.notes.append("No fault could aim at an election. If it has a leader, add leader: to its file.")

@@ -92,7 +92,7 @@ extension TortureSummary {
         lines.append(("Faults in those", faults.isEmpty ? "none." : faults.joined(separator: ", ") + "."))
         lines.append(
             (
-                "Operations",
+                "Operations in those",
                 HumanUnits.count(operations)
                     + (operationKinds.isEmpty ? "." : " (\(operationKinds.joined(separator: ", "))).")
             ))

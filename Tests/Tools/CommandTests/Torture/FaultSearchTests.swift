@@ -124,6 +124,15 @@ struct FaultSearchTests {
         #expect(account.gap(needing: [.kill, .pause], changeOfLeader: false) == "pause never landed: it escaped")
     }
 
+    @Test("rounds on a starved machine are counted, whether proved or not")
+    func starvedRounds() {
+        var account = SearchAccount()
+        account.add(RoundOutcome(round: Self.round, isProved: true))
+        account.add(RoundOutcome(round: Self.round, isProved: true, wasStarved: true))
+        account.add(RoundOutcome(round: Self.round, wasStarved: true))
+        #expect(account.starvedRounds == 2)
+    }
+
     @Test("syncs get slower only while rounds stay short")
     func slowSyncs() {
         var allowance = SyncAllowance()
