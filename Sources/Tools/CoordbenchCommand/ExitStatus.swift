@@ -52,7 +52,8 @@ enum ExitStatus: Int32, CaseIterable {
         case .thresholdFailed:
             "A gate failed, B regressed, a `--fail-if` condition holds, or `--find-max` found no rate that passes. "
                 + "For `doctor --connect`, the health is unknown."
-        case .violated: "A checker found a violation, or `simulate --audit` a cost that differs from the paper."
+        case .violated:
+            "A checker found a violation, `torture` a defect, or `simulate --audit` a cost that differs from the paper."
         case .inconclusive:
             "The result is inconclusive, which is never a pass. A verdict is `unknown`, a row isn't valid, a gate "
                 + "lacks data, or a search found no answer. `doctor` found a serious problem on this machine."
@@ -63,7 +64,8 @@ enum ExitStatus: Int32, CaseIterable {
         case .software: "coordbench has a bug."
         case .cannotCreate: "A file can't be created."
         case .cannotWrite: "A file can't be written."
-        case .interrupted: "Ctrl-C interrupted the command. Partial results are saved."
+        case .interrupted:
+            "Ctrl-C interrupted the command. Partial results are saved. After a finding, `torture` exits with 4."
         }
     }
 

@@ -5,6 +5,12 @@ import Records
 protocol FlagHeading {
     static var title: String { get }
     static var settings: [TrialSetting] { get }
+    /// The default that the help names; nil for none.
+    static func usual(_ setting: TrialSetting) -> String?
+}
+
+extension FlagHeading {
+    static func usual(_ setting: TrialSetting) -> String? { setting.usual }
 }
 
 extension LoadFlags {
@@ -62,7 +68,8 @@ extension LoadFlags {
                     )
                 }
                 let help = ArgumentHelp(
-                    setting.help + (setting.usual.map { " (default: \($0))" } ?? ""), valueName: setting.valueName)
+                    setting.help + (Heading.usual(setting).map { " (default: \($0))" } ?? ""),
+                    valueName: setting.valueName)
                 let names = [setting.flag] + (setting == .clients ? ["concurrency"] : [])
                 let name = NameSpecification(names.map { NameSpecification.Element.customLong($0) })
                 return (setting.flag, Option<[String]>(wrappedValue: [], name: name, help: help))

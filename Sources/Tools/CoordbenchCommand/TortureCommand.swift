@@ -30,6 +30,10 @@ struct TortureCommand: ParsableCommand {
         static let settings: [TrialSetting] = [
             .nodes, .durability, .clients, .mix, .keyCount, .valueSize, .lease, .timeout,
         ]
+
+        static func usual(_ setting: TrialSetting) -> String? {
+            setting == .durability ? "synced, or an outside system's own" : nil
+        }
     }
 
     /// The words of `--torments`.
