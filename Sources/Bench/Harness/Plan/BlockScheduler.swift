@@ -83,11 +83,16 @@ package final class BlockScheduler {
         self.init(catalogue: catalogue, environment: environment)
         self.data = data
         self.environment.evidence = EvidenceShelf(in: data.path)
+        if trials.contains(where: \.subject.startsNodes) {
+            interruption.setLastWords("the nodes' data is left in \(data.path)", about: data.path)
+        }
     }
 
     package func close() {
         environment.evidence?.remove()
-        data?.remove()
+        guard let data else { return }
+        data.remove()
+        environment.interruption.setLastWords(nil, about: data.path)
     }
 
     /// A trial with its system, which is resolved once for all blocks.

@@ -61,6 +61,18 @@ struct TortureTests {
         #expect(result.output == "4\n4\n2\n2\n1\n4\n1\n", "\(result.testDescription)")
     }
 
+    @Test("a second signal ends it at once, and names the folder that is left", .needs("python3"))
+    func secondSignal() async throws {
+        let result = try await script(
+            store(atRestart: "true") + """
+                "$0" torture mine.yaml -o out &
+                until find out -name log 2>/dev/null | grep -q .; do sleep 0.1; done
+                kill -STOP $!; kill -INT $!; kill -TERM $!; kill -CONT $!
+                wait $!
+                """)
+        result.expect(status: 130, error: "the nodes' data is left in")
+    }
+
     @Test("a finding is repeated", .needs("python3"), .enabled(if: Tier.isAll))
     func repeats() async throws {
         let result = try await script(store(atRestart: #"rm "$DATA/log""#) + "coordbench torture mine.yaml")
