@@ -73,7 +73,7 @@ public struct BankJudge: HistoryJudge {
                 transaction: id, from: from, to: to, receivers: count, amount: amount, outcome: outcome,
                 client: UInt16(truncatingIfNeeded: user), invokedNanoseconds: sent,
                 returnedNanoseconds: outcome == .indeterminate ? .max : received)
-            if SecondTries.includes(transfer), !final.contains(nil) {
+            if SecondTry.isAttempt(transfer), !final.contains(nil) {
                 others += 1
                 return refusals.secondTries.record(transfer, abortedFor: Self.reason(completion))
             }
@@ -81,14 +81,16 @@ public struct BankJudge: HistoryJudge {
                 halfDone.move(amount * Int64(count), from: sent, to: received)
             }
             funds.record(transfer, completion)
-            if outcome != .committed, let openedAt, sent >= openedAt {
+            if let openedAt, sent >= openedAt {
                 refusals.record(transfer, abortedFor: Self.reason(completion))
             }
             transfers.append(transfer)
-        case (.balances, _) where refusals.secondTries.haveBegun:
+        case (.balances(let first, _), .answered(.values(let values))) where refusals.secondTries.haveBegun:
             others += 1
-            if case .answered = completion { return }
-            refusals.secondTries.failedReads += 1
+            refusals.secondTries.record(balances: values, from: first)
+        case (.balances(let first, _), _) where refusals.secondTries.haveBegun:
+            others += 1
+            refusals.secondTries.recordFailedRead(from: first)
         case (.balances(let first, _), .answered(.values(let values))) where unread > 0 && isBeforeLoad:
             others += 1
             takeOpening(values, from: Int(first))
@@ -150,16 +152,15 @@ public struct BankJudge: HistoryJudge {
         if case .answered(.aborted(let reason)) = completion { reason } else { nil }
     }
 
-    /// The least that each account has after the load; nil unless all final balances are read.
-    ///
-    /// A transfer without an answer may still be done or undone.
-    private var finalFunds: [Int64]? {
-        var funds = final.compactMap { $0 }
-        guard isReady, funds.count == accounts else { return nil }
+    /// Nil unless all final balances are read.
+    private var finalFunds: SecondTries.Funds? {
+        let read = final.compactMap { $0 }
+        guard isReady, read.count == accounts else { return nil }
+        var least = read
         for transfer in transfers where transfer.outcome == .indeterminate && transfer.lastAccount < accounts {
-            transfer.forEachChange { funds[$0] &-= abs($1) }
+            transfer.forEachChange { least[$0] &-= abs($1) }
         }
-        return funds
+        return SecondTries.Funds(final: read, least: least)
     }
 
     /// Returns true: the history can always be checked in pieces.

@@ -55,13 +55,6 @@ struct DoubtedTransfers: Sendable {
         return chosen
     }
 
-    /// One transfer of each payer.
-    var oneOfEachPayer: [TransferRecord] {
-        var payers: Set<UInt32> = []
-        let all = (Self.latestFirst(refused) + Self.latestFirst(aborted)).filter { payers.insert($0.from).inserted }
-        return Array(all.prefix(Self.mostTries))
-    }
-
     private static func latestFirst(_ sample: [Slot: TransferRecord]) -> [TransferRecord] {
         Set(sample.values).sorted { ($0.invokedNanoseconds, $0.transaction) > ($1.invokedNanoseconds, $1.transaction) }
     }

@@ -43,10 +43,11 @@ struct RefusalEvidence: Sendable {
     private var refused = 0
     private var violation: Counterexample?
     private var doubt: String?
-    var secondTries = SecondTries()
+    var secondTries: SecondTries
 
     init(opening: [Int64], promise: TransactionPromise) {
         self.opening = opening
+        secondTries = SecondTries(accounts: opening.count)
         lagNanoseconds = promise.isolation.hidesHalfDone ? .milliseconds(250) : .seconds(5)
     }
 
@@ -61,9 +62,11 @@ struct RefusalEvidence: Sendable {
         troubledSeconds.formUnion(seconds.prefix(600))
     }
 
-    /// Takes a transfer that was sent after the accounts were opened, and wasn't seen to commit.
+    /// Takes a transfer that was sent after the accounts were opened.
     mutating func record(_ transfer: TransferRecord, abortedFor reason: AbortReason?) {
         guard transfer.lastAccount < opening.count else { return }
+        secondTries.drains.note(transfer, abortedFor: reason)
+        guard transfer.outcome != .committed else { return }
         switch reason {
         case .insufficientFunds:
             refused += 1
@@ -76,8 +79,7 @@ struct RefusalEvidence: Sendable {
         }
     }
 
-    /// - Parameter funds: the least that each account had after the load.
-    mutating func checkSecondTries(within funds: [Int64]) {
+    mutating func checkSecondTries(within funds: SecondTries.Funds) {
         violation = violation ?? secondTries.violation(within: funds)
         doubt = secondTries.doubt(within: funds) ?? doubt
     }

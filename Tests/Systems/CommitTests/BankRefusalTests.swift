@@ -9,6 +9,7 @@ struct BankRefusalTests {
     private struct History {
         var judge: BankJudge
         private var id = UInt64(0)
+        private var balances: [Int64] = []
 
         init(accounts: Int = 2) throws {
             judge = BankJudge(
@@ -30,30 +31,42 @@ struct BankRefusalTests {
         }
 
         mutating func end(with balances: [Int64]) {
+            self.balances = balances
             judge.record(
                 client: 0, user: 0, note: .balances(first: 0, count: 2), completion: .answered(.values(balances)),
                 sent: .seconds(4), received: .seconds(5))
         }
 
-        /// Answers all waves, and returns the amounts that were tried.
-        mutating func answerSecondTries(_ bank: (_ wave: Int) -> Completion<BankResult>) -> [Int64] {
+        /// Answers all waves, and returns the amounts that account 0 was asked for. Account 1 always pays.
+        ///
+        /// - Parameters:
+        ///   - pays: whether account 0 really pays, if that doesn't follow from the answer.
+        ///   - bank: gets the number of the attempt, and what it would leave in account 0.
+        mutating func answerSecondTries(
+            pays: Bool? = nil, _ bank: (Int, Int64) -> Completion<BankResult>
+        ) -> [Int64] {
             var amounts: [Int64] = []
             var ids: Set<UInt64> = []
             for wave in 0..<100 {
                 let tries = judge.secondTries(inWave: wave).compactMap { $0 as? BankOperation }
                 if tries.isEmpty { break }
-                for transfer in tries {
-                    guard case .transfer(let id, _, _, _, let amount) = transfer else {
-                        // These balances must not count as the final ones.
+                // In this order, a payment to account 0 would come before its drain.
+                for transfer in tries.reversed() {
+                    guard case .transfer(let id, let from, let to, _, let amount) = transfer else {
                         #expect(transfer == .balances(first: 0, count: 2) && wave % 2 == 1)
-                        end(with: [0, 2_000])
+                        end(with: balances)
                         continue
                     }
                     #expect(ids.insert(id).inserted)
-                    amounts.append(amount)
+                    let end = from == 0 ? bank(amounts.count, balances[0] - amount) : .answered(.committed)
+                    if from == 0 { amounts.append(amount) }
+                    let isCommitted = if case .answered(.committed) = end { true } else { false }
+                    if from == 1 || pays ?? isCommitted {
+                        balances[Int(from)] -= amount
+                        balances[Int(to)] += amount
+                    }
                     judge.record(
-                        client: 0, user: 0, note: transfer, completion: bank(wave / 2), sent: .seconds(6),
-                        received: .seconds(7))
+                        client: 0, user: 0, note: transfer, completion: end, sent: .seconds(6), received: .seconds(7))
                 }
             }
             return amounts
@@ -132,13 +145,14 @@ struct BankRefusalTests {
     @Test(
         "a doubted refusal is repeated after the load, and its payer is drained, until the bank commits",
         arguments: [
-            ("ok", [100, 400], nil), ("refused", [100], "violated"), ("ok refused", [100, 400], "unknown"),
+            ("ok", [100, 400], nil), ("refused", [100], "violated"),
             ("missing", [100], "violated"), ("conflict refused", [100, 100], "violated"),
-            ("conflict ok", [100, 100, 400], nil), ("silent ok", [100, 100, 300], nil), ("ok silent", [100, 400], nil),
+            ("conflict ok", [100, 100, 400], nil), ("silent ok", [100, 100, 400], nil),
+            ("ok silent", [100, 400, 400, 400, 400, 400], "unknown"), ("ok silent ok", [100, 400, 400], nil),
             ("ok conflict refused ok", [100, 400, 400, 400], nil), ("silent", [100, 100, 100, 100, 100], "unknown"),
-            ("conflict", Array(repeating: 100, count: 24), "unknown"),
+            ("conflict", Array(repeating: 100, count: 32), "unknown"),
             ("failed", Array(repeating: 100, count: 5), "unknown"),
-            ("conflict conflict refused", Array(repeating: 100, count: 24), "unknown"),
+            ("conflict conflict refused", Array(repeating: 100, count: 32), "unknown"),
         ] as [(String, [Int64], String?)])
     func secondTry(answers: String, amounts: [Int64], expected: String?) throws {
         let meanings: [Substring: Completion<BankResult>] = [
@@ -148,7 +162,7 @@ struct BankRefusalTests {
         ]
         let script = try answers.split(separator: " ").map { try #require(meanings[$0]) }
         var history = try doubtful(refused)
-        let tried = history.answerSecondTries { script[min($0, script.count - 1)] }
+        let tried = history.answerSecondTries { number, _ in script[min(number, script.count - 1)] }
         #expect(tried == amounts)
         #expect(history.verdict == expected)
         #expect(history.judge.verdicts(budgetNanoseconds: .seconds(60))[0].verdict == .correct)
@@ -159,15 +173,25 @@ struct BankRefusalTests {
     func lastingAbort(waves: Int, fails: Bool) throws {
         let end: Completion<BankResult> = fails ? .failed(.overloaded) : .answered(.aborted(.lockConflict))
         var history = try doubtful(end)
-        _ = history.answerSecondTries { $0 < waves ? end : .answered(.committed) }
+        _ = history.answerSecondTries { number, _ in number < waves ? end : .answered(.committed) }
         #expect(history.verdict == (waves == 3 ? nil : "unknown"))
     }
 
-    @Test("money that an abort has left reserved is no pass")
-    func leakedReservation() throws {
-        var history = try doubtful(.answered(.aborted(.lockConflict)))
-        let tried = history.answerSecondTries { $0 == 0 ? .answered(.committed) : refused }
-        #expect(tried == [100, 400] && history.verdict == "unknown")
+    private static let ends: [Completion<BankResult>] = [
+        .answered(.aborted(.insufficientFunds)), .answered(.aborted(.lockConflict)), .indeterminate(.timedOut),
+        .failed(.rejected),
+    ]
+
+    @Test(
+        "a reservation of 1 is no pass, whichever transfer has left it and however the bank declines",
+        arguments: ends + [.answered(.committed)], ends)
+    func leakedReservation(leak: Completion<BankResult>, answer: Completion<BankResult>) throws {
+        for reserved: Int64 in [0, 1] {
+            var history = try doubtful(leak)
+            history.pay(1, from: 1, .answered(.aborted(.lockConflict)), at: 3)
+            _ = history.answerSecondTries { _, left in left < reserved ? answer : .answered(.committed) }
+            #expect(history.verdict == (reserved == 0 ? nil : "unknown"))
+        }
     }
 
     @Test("the listed history has each transfer with its reason, and the final balances")
@@ -177,25 +201,29 @@ struct BankRefusalTests {
         #expect(labels[16] == "balance of 0 → 500; it began with 1000")
     }
 
-    @Test("a payer that is too poor for a repeat must answer its drain")
-    func unansweredDrain() throws {
+    @Test(
+        "a drain counts if the account is empty afterwards, and the bank hasn't denied it",
+        arguments: ends + [.answered(.committed)], [false, true])
+    func drainIsRead(answer: Completion<BankResult>, pays: Bool) throws {
         var history = try History()
         history.pay(9, .answered(.committed), at: 1)
-        history.pay(1, refused, at: 3)
         history.end(with: [100, 1_900])
-        let tried = history.answerSecondTries { _ in .indeterminate(.timedOut) }
-        #expect(tried == [100] && history.verdict == "unknown")
+        _ = history.answerSecondTries(pays: pays) { _, _ in answer }
+        switch answer {
+        case .answered(.committed), .indeterminate: #expect(history.verdict == (pays ? nil : "unknown"))
+        default: #expect(history.verdict == "unknown")
+        }
     }
 
-    @Test("money that a transfer without an answer may still take pays for no second try", arguments: [3, 4])
+    @Test("money that a transfer without an answer may still take pays for no repeat", arguments: [3, 4])
     func secondTryBesideUnanswered(hundreds: Int) throws {
         var history = try History()
         history.pay(5, .answered(.committed), at: 1)
         history.pay(hundreds, .indeterminate(.timedOut), at: 2)
         history.pay(1, refused, at: 3)
         history.end(with: [500, 1_500])
-        let tried = history.answerSecondTries { _ in .answered(.committed) }
-        #expect(tried == (hundreds == 3 ? [100, 100] : [100]))
+        let tried = history.answerSecondTries { _, _ in .answered(.committed) }
+        #expect(tried == (hundreds == 3 ? [100, 400] : [500]))
     }
 
     @Test("money may arrive late, and much later near a failure", arguments: [false, true])

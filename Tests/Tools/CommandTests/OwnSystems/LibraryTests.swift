@@ -33,12 +33,13 @@ struct LibraryTests {
     }
 
     @Test(
-        "conflicts pass, but an account that stays locked doesn't", arguments: [("conflicts", Int32(0)), ("stuck", 5)])
+        "conflicts pass, but an account or money that stays locked doesn't",
+        arguments: [("conflicts", Int32(0)), ("stuck", 5), ("reserved", 5)])
     func aborts(way: String, status: Int32) async throws {
         let run = try await OwnSystem.run(
             file("bank", "atomic", way: way), "--key-count 16 --requests 1000 --duration 120s --warm-up 0s")
         #expect(run.result.status == status, "\(run.result.testDescription)")
-        #expect(run.result.output.contains(/account\s+0\s+couldn't/) == (way == "stuck"))
+        #expect(run.result.output.contains(/account\s+0\s+couldn't/) == (status == 5))
     }
 
     @Test("a ring has its balance beside ours, and no time")

@@ -18,6 +18,8 @@ def transfer(request):
         return {"type": "error", "code": 30}
     if accounts[request["from"]] < request["amount"] and way != "overdraft":
         return REFUSED
+    if way == "reserved" and request["from"] == 0 and request["amount"] == accounts[0]:
+        return {"type": "error", "code": 13}
     if way == "stingy" and request["msg_id"] % 50 == 49:
         return REFUSED
     if way == "grudge" and request["from"] == 0:
