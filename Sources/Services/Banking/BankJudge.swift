@@ -85,9 +85,9 @@ public struct BankJudge: HistoryJudge {
                 refusals.record(transfer, abortedFor: Self.reason(completion))
             }
             transfers.append(transfer)
-        case (.balances(let first, _), .answered(.values(let values))) where refusals.secondTries.haveBegun:
+        case (.balances(let first, let count), .answered(.values(let values))) where refusals.secondTries.haveBegun:
             others += 1
-            refusals.secondTries.record(balances: values, from: first)
+            refusals.secondTries.record(balances: values.prefix(Int(count)), from: first)
         case (.balances(let first, _), _) where refusals.secondTries.haveBegun:
             others += 1
             refusals.secondTries.recordFailedRead(from: first)
@@ -153,14 +153,23 @@ public struct BankJudge: HistoryJudge {
     }
 
     /// Nil unless all final balances are read.
-    private var finalFunds: SecondTries.Funds? {
+    private var finalFunds: FinalFunds? {
         let read = final.compactMap { $0 }
         guard isReady, read.count == accounts else { return nil }
-        var least = read
+        var margins = [Int64](repeating: 0, count: accounts)
         for transfer in transfers where transfer.outcome == .indeterminate && transfer.lastAccount < accounts {
-            transfer.forEachChange { least[$0] &-= abs($1) }
+            transfer.forEachChange { margins[$0] &+= abs($1) }
         }
-        return SecondTries.Funds(final: read, least: least)
+        return FinalFunds(balances: read, margins: margins)
+    }
+
+    /// The final balances, or those that the second tries have left if they are lower.
+    private var lowestBalances: [Int64?] {
+        var lowest = final
+        for (account, balance) in refusals.secondTries.ledger.balances {
+            lowest[Int(account)] = min(balance, lowest[Int(account)] ?? balance)
+        }
+        return lowest
     }
 
     /// Returns true: the history can always be checked in pieces.
@@ -222,8 +231,13 @@ public struct BankJudge: HistoryJudge {
         }
         var refusals = refusals
         refusals.check(among: atomic.transfers.dropFirst(settledTransfers))
-        if let finalFunds { refusals.checkSecondTries(within: finalFunds) }
-        let ofFunds = isReady ? [funds.verdict(final: self.final), refusals.verdict].compactMap { $0 } : []
+        if let finalFunds {
+            refusals.checkSecondTries(after: finalFunds)
+            if !atomicVerdict.isViolated, let wrong = refusals.secondTries.wrongBalance(after: finalFunds) {
+                atomicVerdict = .violated(wrong)
+            }
+        }
+        let ofFunds = isReady ? [funds.verdict(final: lowestBalances), refusals.verdict].compactMap { $0 } : []
         let atomicity = JudgedProperty(
             property: promise.atomicity.rawValue, verdict: atomicVerdict,
             basis: "\(dropped.transfers + transfers.count) transfers on \(accounts) accounts, \(committed) committed, "
@@ -249,7 +263,7 @@ extension BankJudge: UserNamingJudge {}
 
 extension BankJudge: DoubtingJudge {
     package func secondTries(inWave wave: Int) -> [any Sendable] {
-        finalFunds.map { refusals.secondTries.operations(inWave: wave, within: $0) } ?? []
+        finalFunds.map { refusals.secondTries.operations(inWave: wave, after: $0) } ?? []
     }
 }
 

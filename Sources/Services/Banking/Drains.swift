@@ -1,70 +1,67 @@
 import Verification
 
-/// Has the accounts of the load pay all that they have, which shows money that stayed reserved.
+/// Has each account of the load show that it can receive money, and spend exactly its balance.
 ///
-/// A drain asks for a balance that has just been read, and nobody pays the account meanwhile: new money would hide a
-/// small reservation. Only a later balance of zero clears the account, whatever the bank has answered.
+/// Two neighbours take turns. One asks to pay the other 1 more than its balance, which shows a reservation that was
+/// released twice. Then it pays its balance, which shows one that was never released. Only a later balance of zero ends
+/// its turn, whatever the bank has answered.
 struct Drains: Sendable {
-    /// How likely an account is to hold a reservation, by its part in the load.
-    private enum Role: Comparable, CaseIterable { case unused, payee, payer, refusedPayer, abortedPayer }
+    /// A conflict may come before the check of funds. But some banks give no reason, so no refusal is required.
+    private static let mostOverdrafts = 4
 
-    private struct Account {
-        var role = Role.unused
-        /// The other side of the transfer that gave it the role.
-        var partner: UInt32 = 0
+    private let accounts: UInt32
+    /// Whether the load has used each pair of neighbours.
+    private var isUsed: [Bool]
+    /// The next three are by the number of the turn.
+    private var overdrafts: [UInt32: Int] = [:]
+    private var unconfirmed: [UInt32: TransferRecord] = [:]
+    private var ended: Set<UInt32> = []
+    private var largestPaid = BankSource.largestAmount
+    private var largestPiece = BankOperation.amountLimit
+
+    init(accounts: Int) {
+        self.accounts = UInt32(accounts)
+        isUsed = Array(repeating: false, count: (accounts + 1) / 2)
     }
-
-    private static let mostAccounts = 3_000
-
-    private var accounts: [Account]
-    /// The balances that were read after the final ones.
-    private var newBalances: [UInt32: Int64] = [:]
-    /// Whether any of an account's drains may have committed.
-    private var mayHavePaid: [UInt32: Bool] = [:]
-    private var cleared: Set<UInt32> = []
-
-    init(accounts count: Int) { accounts = Array(repeating: Account(), count: count) }
 
     /// Takes a transfer of the load.
-    mutating func note(_ transfer: TransferRecord, abortedFor reason: AbortReason?) {
-        let unpaid: Role = reason == .insufficientFunds ? .refusedPayer : .abortedPayer
-        raise(transfer.from, to: transfer.outcome == .committed ? .payer : unpaid, partner: transfer.to)
-        raise(transfer.to, to: .payee, partner: transfer.from)
+    mutating func note(_ transfer: TransferRecord) {
+        transfer.forEachChange { account, _ in isUsed[account / 2] = true }
     }
 
-    private mutating func raise(_ account: UInt32, to role: Role, partner: UInt32) {
-        guard role >= accounts[Int(account)].role else { return }
-        accounts[Int(account)] = Account(role: role, partner: partner)
+    mutating func record(overdraft: TransferRecord, isRefused: Bool) {
+        overdrafts[SecondTry.Key(overdraft).number, default: 0] += isRefused ? Self.mostOverdrafts : 1
     }
 
     mutating func record(drain: TransferRecord) {
-        mayHavePaid[drain.from] = mayHavePaid[drain.from] == true || drain.outcome != .aborted
+        if drain.outcome != .aborted { unconfirmed[SecondTry.Key(drain).number] = drain }
+        if drain.outcome == .committed { largestPaid = max(largestPaid, drain.amount) }
     }
 
-    mutating func record(balance: Int64, of account: UInt32) {
-        newBalances[account] = balance
-        if balance == 0, mayHavePaid[account] == true { cleared.insert(account) }
+    /// Ends the turns of the accounts that have become empty.
+    mutating func confirm(by ledger: LateLedger) {
+        for (turn, drain) in unconfirmed where ledger.balances[drain.from] == 0 { ended.insert(turn) }
+        unconfirmed = unconfirmed.filter { !ended.contains($0.key) }
     }
 
-    /// The drains of the accounts that aren't cleared.
-    ///
-    /// Even accounts come first. Their partners are odd, so two waves are enough.
-    func open(after final: [Int64]) -> [SecondTry] {
-        let chosen = chosenAccounts.filter { !cleared.contains($0) }
-        return chosen.sorted { ($0 % 2, $0) < ($1 % 2, $1) }.compactMap { account in
-            let balance = newBalances[account] ?? final[Int(account)]
-            guard balance > 0 || mayHavePaid[account] != nil else { return nil }
-            return SecondTry(draining: account, of: balance, into: accounts[Int(account)].partner)
-        }
-    }
+    /// From now on, no drain exceeds one that has committed. The bank may limit the size of a transfer.
+    mutating func payInPieces() { largestPiece = largestPaid }
 
-    private var chosenAccounts: [UInt32] {
-        var chosen: [UInt32] = []
-        for role in Role.allCases.reversed() where role != .unused {
-            for number in accounts.indices where accounts[number].role == role && chosen.count < Self.mostAccounts {
-                chosen.append(UInt32(number))
+    /// The next transfer of each turn that hasn't ended, in the order of the turns.
+    func open(balance: (UInt32) -> Int64) -> [SecondTry] {
+        (0..<UInt32(2 * isUsed.count)).compactMap { turn in
+            guard isUsed[Int(turn / 2)], !ended.contains(turn) else { return nil }
+            let from = account(withTurn: turn)
+            let to = account(withTurn: turn ^ 1)
+            let money = balance(from)
+            guard (1..<BankOperation.amountLimit).contains(money) else { return nil }
+            if overdrafts[turn, default: 0] < Self.mostOverdrafts {
+                return SecondTry(key: .init(.overdraft, turn), from: from, to: to, amount: money + 1)
             }
+            return SecondTry(key: .init(.drain, turn), from: from, to: to, amount: min(money, largestPiece))
         }
-        return chosen
     }
+
+    /// With an odd number of accounts, the last but one is in two pairs.
+    private func account(withTurn turn: UInt32) -> UInt32 { turn < accounts ? turn : turn - 2 }
 }

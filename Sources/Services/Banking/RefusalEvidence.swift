@@ -65,7 +65,7 @@ struct RefusalEvidence: Sendable {
     /// Takes a transfer that was sent after the accounts were opened.
     mutating func record(_ transfer: TransferRecord, abortedFor reason: AbortReason?) {
         guard transfer.lastAccount < opening.count else { return }
-        secondTries.drains.note(transfer, abortedFor: reason)
+        secondTries.drains.note(transfer)
         guard transfer.outcome != .committed else { return }
         switch reason {
         case .insufficientFunds:
@@ -79,9 +79,9 @@ struct RefusalEvidence: Sendable {
         }
     }
 
-    mutating func checkSecondTries(within funds: SecondTries.Funds) {
-        violation = violation ?? secondTries.violation(within: funds)
-        doubt = secondTries.doubt(within: funds) ?? doubt
+    mutating func checkSecondTries(after funds: FinalFunds) {
+        violation = violation ?? secondTries.falseRefusal(after: funds)
+        doubt = secondTries.doubt(after: funds) ?? doubt
     }
 
     /// Checks the refusals so far, while no operation is in flight.

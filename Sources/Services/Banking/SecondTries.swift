@@ -7,38 +7,41 @@ import Verification
 /// *repeated*, if the balances cover them twice. Then come the ``Drains``. Their refusal is only a doubt, because the
 /// bank's own earlier attempt may have reserved the money.
 ///
-/// The tries go out in waves, until each has succeeded. Between two waves of transfers, one reads the balances, which a
-/// bank answers when it has undone the aborted attempts.
+/// The tries go out in waves, while any of them succeed. Between two waves of transfers, one reads the balances, which
+/// a bank answers when it has undone the aborted attempts.
 struct SecondTries: Sendable {
-    /// The accounts after the load.
-    struct Funds {
-        let final: [Int64]
-        /// What is left if each transfer without an answer is still done or undone against the account.
-        let least: [Int64]
-    }
-
     private struct Attempt {
         let transfer: TransferRecord
         let reason: AbortReason?
 
         var wave: Int { SecondTry.wave(of: transfer) }
-        var key: UInt64 { SecondTry.key(of: transfer) }
+        var key: SecondTry.Key { SecondTry.Key(transfer) }
         var mayHaveTimedOut: Bool {
             reason == nil && transfer.outcome != .committed
                 && transfer.returnedNanoseconds > transfer.invokedNanoseconds + 250_000_000
         }
+
+        var event: Counterexample.Event {
+            var event = transfer.event(abortedFor: reason)
+            event.label += " (after the load)"
+            return event
+        }
     }
 
+    private static let mostWaves = 2_000
+    /// The next three count the waves since the last progress.
+    private static let mostIdleWaves = 64
+    private static let idleWavesBeforePieces = 32
     /// A wave with an unanswered operation may have taken a whole timeout.
     private static let mostSlowWaves = 5
 
     var doubted = DoubtedTransfers()
     var drains: Drains
+    private(set) var ledger = LateLedger()
     /// By payer.
     private var attempts: [UInt32: [Attempt]] = [:]
-    /// The accounts that an attempt has touched since they were read.
-    private var unread: Set<UInt32> = []
-    /// The waves with an unanswered attempt since the last commit.
+    /// The wave after the last one in which a try got further.
+    private var firstIdleWave = 0
     private var slowWaves: Set<Int> = []
     /// How often in a row the balances from this account on weren't answered.
     private var failedReads: [UInt32: Int] = [:]
@@ -51,64 +54,68 @@ struct SecondTries: Sendable {
     mutating func record(_ transfer: TransferRecord, abortedFor reason: AbortReason?) {
         let attempt = Attempt(transfer: transfer, reason: reason)
         attempts[transfer.from, default: []].append(attempt)
-        transfer.forEachChange { account, _ in unread.insert(UInt32(account)) }
-        if SecondTry.isDrain(transfer) { drains.record(drain: transfer) }
-        if transfer.outcome == .committed { slowWaves = [] }
-        if attempt.mayHaveTimedOut { slowWaves.insert(attempt.wave) }
+        ledger.record(transfer)
+        switch attempt.key.purpose {
+        case .repetition: break
+        case .overdraft: drains.record(overdraft: transfer, isRefused: reason == .insufficientFunds)
+        case .drain: drains.record(drain: transfer)
+        }
+        if attempt.mayHaveTimedOut {
+            slowWaves.insert(attempt.wave)
+        } else if transfer.outcome == .committed || attempt.key.purpose == .overdraft {
+            firstIdleWave = attempt.wave + 1
+            slowWaves = []
+        } else if reason != .insufficientFunds, attempt.wave >= firstIdleWave + Self.idleWavesBeforePieces {
+            drains.payInPieces()
+        }
     }
 
-    mutating func record(balances: [Int64], from first: UInt32) {
+    mutating func record(balances: ArraySlice<Int64>, from first: UInt32) {
         failedReads[first] = nil
-        for (account, balance) in zip(first..., balances) where unread.contains(account) {
-            unread.remove(account)
-            drains.record(balance: balance, of: account)
-        }
+        for (account, balance) in zip(first..., balances) { ledger.record(balance: balance, of: account) }
+        if ledger.unread.isEmpty { drains.confirm(by: ledger) }
     }
 
     mutating func recordFailedRead(from first: UInt32) { failedReads[first, default: 0] += 1 }
 
     private var allAttempts: [Attempt] { attempts.sorted { $0.key < $1.key }.flatMap { $0.value } }
 
-    var events: [Counterexample.Event] {
-        allAttempts.map { attempt in
-            var event = attempt.transfer.event(abortedFor: attempt.reason)
-            event.label += " (after the load)"
-            return event
-        }
-    }
+    var events: [Counterexample.Event] { allAttempts.map { $0.event } }
 
     // MARK: Sending
 
-    func operations(inWave wave: Int, within funds: Funds) -> [BankOperation] {
-        guard wave <= SecondTry.mostWaves, violation(within: funds) == nil else { return [] }
-        guard failedReads.values.allSatisfy({ $0 < Self.mostSlowWaves }) else { return [] }
-        guard unread.isEmpty else { return reads(among: UInt32(funds.final.count)) }
-        guard wave < SecondTry.mostWaves, slowWaves.count < Self.mostSlowWaves else { return [] }
-        return nextTries(within: funds).map { $0.operation(inWave: wave) }
+    func operations(inWave wave: Int, after funds: FinalFunds) -> [BankOperation] {
+        guard wave < Self.mostWaves, failedReads.values.allSatisfy({ $0 < Self.mostSlowWaves }) else { return [] }
+        guard ledger.unread.isEmpty else { return reads(among: UInt32(funds.balances.count)) }
+        guard wave < firstIdleWave + Self.mostIdleWaves, slowWaves.count < Self.mostSlowWaves else { return [] }
+        guard falseRefusal(after: funds) == nil, wrongBalance(after: funds) == nil, !ledger.hasOverdraft else {
+            return []
+        }
+        return nextTries(after: funds).map { $0.operation(inWave: UInt16(wave)) }
     }
 
     private func reads(among accounts: UInt32) -> [BankOperation] {
         let length = BankOperation.rangeLimit
-        let starts = Set(unread.map { $0 / length * length })
+        let starts = Set(ledger.unread.map { $0 / length * length })
         return starts.sorted().map { .balances(first: $0, count: min(length, accounts - $0)) }
     }
 
-    /// The open repeats, and the drains of accounts that no other transfer of the wave touches.
-    private func nextTries(within funds: Funds) -> [SecondTry] {
-        var tries = openRepeats(within: funds)
-        var touched = Set(tries.flatMap { [$0.from] + Array($0.payees) })
-        var drained: Set<UInt32> = []
-        for drain in drains.open(after: funds.final) where (1...BankOperation.amountLimit).contains(drain.amount) {
-            guard !touched.contains(drain.from), !drained.contains(drain.to) else { continue }
-            drained.insert(drain.from)
-            touched.insert(drain.to)
-            tries.append(drain)
+    /// A drain waits for the earlier tries on its accounts, because new money would hide a small reservation.
+    private func nextTries(after funds: FinalFunds) -> [SecondTry] {
+        var tries = openRepeats(after: funds)
+        var busy = Set(tries.flatMap { $0.accounts })
+        for drain in drains.open(balance: { ledger.balances[$0] ?? funds.balances[Int($0)] }) {
+            if busy.isDisjoint(with: drain.accounts) { tries.append(drain) }
+            busy.formUnion(drain.accounts)
         }
         return tries
     }
 
-    private func openRepeats(within funds: Funds) -> [SecondTry] {
-        let repeats = doubted.repeats(within: funds.least).map { SecondTry(repeating: $0) }
+    private func openRepeats(after funds: FinalFunds) -> [SecondTry] {
+        let transfers = doubted.repeats(within: funds.balances.indices.map(funds.least))
+        let repeats = zip(UInt32(0)..., transfers).map {
+            SecondTry(key: .init(.repetition, $0), from: $1.from, to: $1.to, receivers: $1.receivers, amount: $1.amount)
+        }
         return repeats.filter { attempts(at: $0).last?.transfer.outcome != .committed }
     }
 
@@ -119,14 +126,14 @@ struct SecondTries: Sendable {
     // MARK: Judging
 
     /// An account that was said not to exist, or a refusal although the payer could afford all its attempts twice.
-    func violation(within funds: Funds) -> Counterexample? {
+    func falseRefusal(after funds: FinalFunds) -> Counterexample? {
         for attempt in allAttempts {
             let transfer = attempt.transfer
             if attempt.reason == .noSuchAccount { return transfer.lostAccount }
-            guard attempt.reason == .insufficientFunds, !SecondTry.isDrain(transfer) else { continue }
+            guard attempt.reason == .insufficientFunds, attempt.key.purpose == .repetition else { continue }
             let earlier = attempts[transfer.from, default: []].filter { $0.wave <= attempt.wave }
             let asked = earlier.reduce(0) { $0 + $1.transfer.cost }
-            let least = funds.least[Int(transfer.from)]
+            let least = funds.least(of: Int(transfer.from))
             guard least >= 2 * asked else { continue }
             return transfer.falseRefusal(
                 "account \(transfer.from) was said to lack the funds for \(transfer.cost) after the load, "
@@ -135,27 +142,40 @@ struct SecondTries: Sendable {
         return nil
     }
 
-    /// Describes the open try with the most attempts; nil if all have succeeded, or none was sent.
-    func doubt(within funds: Funds) -> String? {
-        guard haveBegun else { return nil }
-        let open = (openRepeats(within: funds) + drains.open(after: funds.final)).map { attempts(at: $0) }
-        guard let own = open.max(by: { $0.count < $1.count }) else { return nil }
+    /// A balance that the tries don't explain.
+    func wrongBalance(after funds: FinalFunds) -> Counterexample? {
+        guard let (account, found, expected) = ledger.mismatch(since: funds) else { return nil }
+        let own = allAttempts.filter { [$0.transfer.from, $0.transfer.to].contains(account) }
+        return Counterexample(
+            summary: "wrong balance: account \(account) ended the load with \(funds.balances[Int(account)]); "
+                + "further transfers should have left it \(expected), but it has \(found)",
+            events: own.sorted { $0.wave < $1.wave }.suffix(12).map { $0.event })
+    }
+
+    /// Describes what the bank has failed to show; nil if all tries have succeeded, or none was sent.
+    func doubt(after funds: FinalFunds) -> String? {
+        // A violation of another property has ended the tries.
+        guard haveBegun, !ledger.hasOverdraft, wrongBalance(after: funds) == nil else { return nil }
         guard failedReads.isEmpty else { return "after the load, further transfers left the balances unreadable" }
-        guard let last = own.last, last.transfer.outcome != .committed || unread.isEmpty else {
-            return "after the load, the time ran out before each account had shown that it can pay"
+        if let change = ledger.changeOfTotal(since: funds) {
+            return "after the load, further transfers changed the sum of the balances by \(change)"
+        }
+        let open = nextTries(after: funds).map { attempts(at: $0) }
+        if open.isEmpty, ledger.unread.isEmpty { return nil }
+        guard let own = open.max(by: { $0.count < $1.count }), let last = own.last, own.count > 1 else {
+            return "the trial ended before each account had paid and received money after the load"
         }
         let transfer = last.transfer
-        let payment =
-            SecondTry.isDrain(transfer)
-            ? "its whole balance of \(transfer.amount) to account \(transfer.to)"
-            : "\(transfer.amount) to account \(transfer.to), although its balance covered that"
-        let subject = own.count == 1 ? "the transfer" : "the last of \(own.count) attempts"
-        return "after the load, account \(transfer.from) couldn't pay \(payment): \(subject) \(Self.fate(of: last))"
+        let payment = "a transfer of \(transfer.amount) from account \(transfer.from) to account \(transfer.to)"
+        let lack =
+            last.key.purpose == .overdraft
+            ? "wasn't refused, although it exceeded the balance" : "didn't go through, although the balance covered it"
+        return "after the load, \(payment) \(lack): the last of \(own.count) attempts \(Self.fate(of: last))"
     }
 
     private static func fate(of attempt: Attempt) -> String {
         switch (attempt.transfer.outcome, attempt.reason) {
-        case (.committed, _): "was confirmed, but the balance didn't become 0"
+        case (.committed, _): "was confirmed, but no balance of 0 was read"
         case (.indeterminate, _): "got no definite answer"
         case (_, nil): "failed"
         case (_, .insufficientFunds): "was refused for a lack of funds"

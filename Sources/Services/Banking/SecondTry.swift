@@ -1,42 +1,43 @@
 import Verification
 
-/// A transfer after the load. Each attempt at it has an id of its own.
+/// A transfer after the load.
+///
+/// Each attempt has an id of its own: 32 bits for the try's number, a mark that no id of the load has, the try's
+/// purpose, and 16 bits for the wave.
 struct SecondTry: Sendable {
-    static let mostWaves = 64
+    enum Purpose: UInt8 { case repetition, overdraft, drain }
 
-    /// These bits of an id mark a second try, one that drains, and its wave.
+    /// What all attempts at one try share.
+    struct Key: Hashable {
+        let purpose: Purpose
+        let number: UInt32
+
+        init(_ purpose: Purpose, _ number: UInt32) {
+            self.purpose = purpose
+            self.number = number
+        }
+
+        init(_ attempt: TransferRecord) {
+            purpose = Purpose(rawValue: UInt8(truncatingIfNeeded: attempt.transaction >> 16)) ?? .repetition
+            number = UInt32(attempt.transaction >> 32)
+        }
+    }
+
     private static let mark: UInt64 = 1 << 31
-    private static let drainMark: UInt64 = 1 << 30
-    private static let waveShift = 24
-    private static let waveBits = UInt64(mostWaves - 1) << waveShift
 
-    /// The id without the wave, which all attempts share.
-    let key: UInt64
+    let key: Key
     let from: UInt32
     let to: UInt32
-    let receivers: UInt16
+    var receivers: UInt16 = 1
     let amount: Int64
 
-    init(repeating transfer: TransferRecord) {
-        key = Self.key(of: transfer) | Self.mark
-        (from, to) = (transfer.from, transfer.to)
-        (receivers, amount) = (transfer.receivers, transfer.amount)
-    }
+    var accounts: [UInt32] { [from] + Array(to..<to + UInt32(receivers)) }
 
-    init(draining account: UInt32, of balance: Int64, into partner: UInt32) {
-        key = UInt64(account) | Self.mark | Self.drainMark
-        (from, to) = (account, partner)
-        (receivers, amount) = (1, balance)
-    }
-
-    var payees: Range<UInt32> { to..<to + UInt32(receivers) }
-
-    func operation(inWave wave: Int) -> BankOperation {
-        .transfer(id: key | UInt64(wave) << Self.waveShift, from: from, to: to, count: receivers, amount: amount)
+    func operation(inWave wave: UInt16) -> BankOperation {
+        let lowerHalf = Self.mark | UInt64(key.purpose.rawValue) << 16 | UInt64(wave)
+        return .transfer(id: UInt64(key.number) << 32 | lowerHalf, from: from, to: to, count: receivers, amount: amount)
     }
 
     static func isAttempt(_ transfer: TransferRecord) -> Bool { transfer.transaction & mark != 0 }
-    static func isDrain(_ attempt: TransferRecord) -> Bool { attempt.transaction & drainMark != 0 }
-    static func key(of attempt: TransferRecord) -> UInt64 { attempt.transaction & ~waveBits }
-    static func wave(of attempt: TransferRecord) -> Int { Int((attempt.transaction & waveBits) >> waveShift) }
+    static func wave(of attempt: TransferRecord) -> Int { Int(UInt16(truncatingIfNeeded: attempt.transaction)) }
 }

@@ -37,37 +37,17 @@ struct BankRefusalTests {
                 sent: .seconds(4), received: .seconds(5))
         }
 
-        /// Answers all waves, and returns the amounts that account 0 was asked for. Account 1 always pays.
+        /// Answers all waves, and returns the covered amounts that account 0 was asked for. The rest is done honestly.
         ///
-        /// - Parameters:
-        ///   - pays: whether account 0 really pays, if that doesn't follow from the answer.
-        ///   - bank: gets the number of the attempt, and what it would leave in account 0.
-        mutating func answerSecondTries(
-            pays: Bool? = nil, _ bank: (Int, Int64) -> Completion<BankResult>
-        ) -> [Int64] {
+        /// - Parameter bank: gets the number of the attempt, and what it would leave in account 0.
+        mutating func answerSecondTries(_ bank: (Int, Int64) -> Completion<BankResult>) -> [Int64] {
             var amounts: [Int64] = []
-            var ids: Set<UInt64> = []
-            for wave in 0..<100 {
-                let tries = judge.secondTries(inWave: wave).compactMap { $0 as? BankOperation }
-                if tries.isEmpty { break }
-                // In this order, a payment to account 0 would come before its drain.
-                for transfer in tries.reversed() {
-                    guard case .transfer(let id, let from, let to, _, let amount) = transfer else {
-                        #expect(transfer == .balances(first: 0, count: 2) && wave % 2 == 1)
-                        end(with: balances)
-                        continue
-                    }
-                    #expect(ids.insert(id).inserted)
-                    let end = from == 0 ? bank(amounts.count, balances[0] - amount) : .answered(.committed)
-                    if from == 0 { amounts.append(amount) }
-                    let isCommitted = if case .answered(.committed) = end { true } else { false }
-                    if from == 1 || pays ?? isCommitted {
-                        balances[Int(from)] -= amount
-                        balances[Int(to)] += amount
-                    }
-                    judge.record(
-                        client: 0, user: 0, note: transfer, completion: end, sent: .seconds(6), received: .seconds(7))
-                }
+            judge.answerSecondTries(from: balances) { payment, balances in
+                guard payment.from == 0, payment.amount <= balances[0] else { return payment.settle(in: &balances) }
+                let end = bank(amounts.count, balances[0] - payment.amount)
+                amounts.append(payment.amount)
+                guard case .answered(.committed) = end else { return end }
+                return payment.settle(in: &balances)
             }
             return amounts
         }
@@ -199,20 +179,6 @@ struct BankRefusalTests {
         let labels = try doubtful(refused).judge.events.map(\.label)
         #expect(labels.count == 18 && labels[15].hasSuffix("for a lack of funds"))
         #expect(labels[16] == "balance of 0 → 500; it began with 1000")
-    }
-
-    @Test(
-        "a drain counts if the account is empty afterwards, and the bank hasn't denied it",
-        arguments: ends + [.answered(.committed)], [false, true])
-    func drainIsRead(answer: Completion<BankResult>, pays: Bool) throws {
-        var history = try History()
-        history.pay(9, .answered(.committed), at: 1)
-        history.end(with: [100, 1_900])
-        _ = history.answerSecondTries(pays: pays) { _, _ in answer }
-        switch answer {
-        case .answered(.committed), .indeterminate: #expect(history.verdict == (pays ? nil : "unknown"))
-        default: #expect(history.verdict == "unknown")
-        }
     }
 
     @Test("money that a transfer without an answer may still take pays for no repeat", arguments: [3, 4])

@@ -100,7 +100,7 @@ extension LoadSession {
         let depth = wave < 12 ? plan.clients : 1
         scripts.run(count: count, mustSucceed: false, depth: depth) { [unowned self] _ in
             scripts.forgetFailures()
-            loop.alarms.set(at: MonotonicClock.now() + .milliseconds(5 * UInt64(wave))) { [unowned self] _ in
+            loop.alarms.set(at: MonotonicClock.now() + .milliseconds(5 * UInt64(min(wave, 20)))) { [unowned self] _ in
                 if phase == .epilogue { sendSecondTries(wave: wave + 1) }
             }
         }

@@ -39,7 +39,7 @@ struct LibraryTests {
         let run = try await OwnSystem.run(
             file("bank", "atomic", way: way), "--key-count 16 --requests 1000 --duration 120s --warm-up 0s")
         #expect(run.result.status == status, "\(run.result.testDescription)")
-        #expect(run.result.output.contains(/account\s+0\s+couldn't/) == (status == 5))
+        #expect(run.result.output.contains(/from\s+account\s+0\s/) == (status == 5))
     }
 
     @Test("a ring has its balance beside ours, and no time")

@@ -1,0 +1,45 @@
+import ProtocolKit
+import Testing
+
+@testable import Banking
+
+/// A transfer that a test's bank is asked for.
+struct AskedPayment {
+    let from: Int
+    let to: Int
+    let amount: Int64
+
+    /// Pays if the balance and the credit cover the amount.
+    func settle(in balances: inout [Int64], credit: Int64 = 0) -> Completion<BankResult> {
+        guard amount <= balances[from] + credit else { return .answered(.aborted(.insufficientFunds)) }
+        balances[from] -= amount
+        balances[to] += amount
+        return .answered(.committed)
+    }
+}
+
+extension BankJudge {
+    /// Answers each wave backwards, so that the judge can't rely on an order.
+    mutating func answerSecondTries(
+        from final: [Int64], _ bank: (AskedPayment, inout [Int64]) -> Completion<BankResult>
+    ) {
+        var balances = final
+        var ids: Set<UInt64> = []
+        for wave in 0... {
+            let operations = secondTries(inWave: wave).compactMap { $0 as? BankOperation }
+            if operations.isEmpty { return }
+            for operation in operations.reversed() {
+                var end = Completion<BankResult>.failed(.rejected)
+                switch operation {
+                case .transfer(let id, let from, let to, _, let amount):
+                    #expect(ids.insert(id).inserted)
+                    end = bank(AskedPayment(from: Int(from), to: Int(to), amount: amount), &balances)
+                case .balances(let first, let count):
+                    end = .answered(.values(Array(balances[Int(first)..<Int(first + count)])))
+                default: Issue.record("\(operation) is no second try")
+                }
+                record(client: 0, user: 0, note: operation, completion: end, sent: .seconds(6), received: .seconds(7))
+            }
+        }
+    }
+}
