@@ -158,6 +158,8 @@ public struct BankJudge: HistoryJudge {
         guard isReady, read.count == accounts else { return nil }
         var margins = [Int64](repeating: 0, count: accounts)
         for transfer in transfers where transfer.outcome == .indeterminate && transfer.lastAccount < accounts {
+            // An overdraft must not move anything.
+            guard transfer.amount < BankOperation.amountLimit else { continue }
             transfer.forEachChange { margins[$0] &+= abs($1) }
         }
         return FinalFunds(balances: read, margins: margins)

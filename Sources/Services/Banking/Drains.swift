@@ -6,13 +6,15 @@ import Verification
 /// released twice. Then it pays its balance, which shows one that was never released. Only a later balance of zero ends
 /// its turn, whatever the bank has answered.
 struct Drains: Sendable {
-    /// A conflict may come before the check of funds. But some banks give no reason, so no refusal is required.
+    /// A conflict may come before the check of funds. A bank that never names a lack of funds gets this many attempts.
     private static let mostOverdrafts = 4
 
     private let accounts: UInt32
     /// Whether the load has used each pair of neighbours.
     private var isUsed: [Bool]
-    /// The next three are by the number of the turn.
+    private(set) var namesLackOfFunds = false
+    /// The next four are by the number of the turn.
+    private var refused: Set<UInt32> = []
     private var overdrafts: [UInt32: Int] = [:]
     private var unconfirmed: [UInt32: TransferRecord] = [:]
     private var ended: Set<UInt32> = []
@@ -25,12 +27,17 @@ struct Drains: Sendable {
     }
 
     /// Takes a transfer of the load.
-    mutating func note(_ transfer: TransferRecord) {
+    mutating func note(_ transfer: TransferRecord, isRefused: Bool) {
+        if isRefused, transfer.amount <= BankSource.largestAmount { namesLackOfFunds = true }
         transfer.forEachChange { account, _ in isUsed[account / 2] = true }
     }
 
     mutating func record(overdraft: TransferRecord, isRefused: Bool) {
-        overdrafts[SecondTry.Key(overdraft).number, default: 0] += isRefused ? Self.mostOverdrafts : 1
+        let turn = SecondTry.Key(overdraft).number
+        overdrafts[turn, default: 0] += 1
+        guard isRefused else { return }
+        refused.insert(turn)
+        namesLackOfFunds = true
     }
 
     mutating func record(drain: TransferRecord) {
@@ -55,10 +62,13 @@ struct Drains: Sendable {
             let to = account(withTurn: turn ^ 1)
             let money = balance(from)
             guard (1..<BankOperation.amountLimit).contains(money) else { return nil }
-            if overdrafts[turn, default: 0] < Self.mostOverdrafts {
+            let needsOverdraft =
+                namesLackOfFunds ? !refused.contains(turn) : overdrafts[turn, default: 0] < Self.mostOverdrafts
+            if needsOverdraft, money < largestPiece {
                 return SecondTry(key: .init(.overdraft, turn), from: from, to: to, amount: money + 1)
             }
-            return SecondTry(key: .init(.drain, turn), from: from, to: to, amount: min(money, largestPiece))
+            let payable = needsOverdraft ? money - 1 : money
+            return SecondTry(key: .init(.drain, turn), from: from, to: to, amount: min(payable, largestPiece))
         }
     }
 

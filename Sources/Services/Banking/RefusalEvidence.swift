@@ -65,7 +65,7 @@ struct RefusalEvidence: Sendable {
     /// Takes a transfer that was sent after the accounts were opened.
     mutating func record(_ transfer: TransferRecord, abortedFor reason: AbortReason?) {
         guard transfer.lastAccount < opening.count else { return }
-        secondTries.drains.note(transfer)
+        secondTries.drains.note(transfer, isRefused: reason == .insufficientFunds)
         guard transfer.outcome != .committed else { return }
         switch reason {
         case .insufficientFunds:

@@ -60,9 +60,10 @@ struct SecondTries: Sendable {
         case .overdraft: drains.record(overdraft: transfer, isRefused: reason == .insufficientFunds)
         case .drain: drains.record(drain: transfer)
         }
+        let mayBeRefusal = reason == .insufficientFunds || !drains.namesLackOfFunds
         if attempt.mayHaveTimedOut {
             slowWaves.insert(attempt.wave)
-        } else if transfer.outcome == .committed || attempt.key.purpose == .overdraft {
+        } else if transfer.outcome == .committed || (attempt.key.purpose == .overdraft && mayBeRefusal) {
             firstIdleWave = attempt.wave + 1
             slowWaves = []
         } else if reason != .insufficientFunds, attempt.wave >= firstIdleWave + Self.idleWavesBeforePieces {
@@ -148,7 +149,7 @@ struct SecondTries: Sendable {
         let own = allAttempts.filter { [$0.transfer.from, $0.transfer.to].contains(account) }
         return Counterexample(
             summary: "wrong balance: account \(account) ended the load with \(funds.balances[Int(account)]); "
-                + "further transfers should have left it \(expected), but it has \(found)",
+                + "after further transfers it should have \(expected), but has \(found)",
             events: own.sorted { $0.wave < $1.wave }.suffix(12).map { $0.event })
     }
 
@@ -161,7 +162,7 @@ struct SecondTries: Sendable {
             return "after the load, further transfers changed the sum of the balances by \(change)"
         }
         let open = nextTries(after: funds).map { attempts(at: $0) }
-        if open.isEmpty, ledger.unread.isEmpty { return nil }
+        if open.isEmpty, ledger.unread.isEmpty { return passingRefusal }
         guard let own = open.max(by: { $0.count < $1.count }), let last = own.last, own.count > 1 else {
             return "the trial ended before each account had paid and received money after the load"
         }
@@ -169,8 +170,21 @@ struct SecondTries: Sendable {
         let payment = "a transfer of \(transfer.amount) from account \(transfer.from) to account \(transfer.to)"
         let lack =
             last.key.purpose == .overdraft
-            ? "wasn't refused, although it exceeded the balance" : "didn't go through, although the balance covered it"
+            ? "wasn't refused for a lack of funds, although it exceeded the balance"
+            : "didn't go through, although the balance covered it"
         return "after the load, \(payment) \(lack): the last of \(own.count) attempts \(Self.fate(of: last))"
+    }
+
+    /// A drain that was refused, although the next attempt at it found the same balance.
+    private var passingRefusal: String? {
+        let all = allAttempts.filter { $0.key.purpose == .drain }
+        for (attempt, next) in zip(all, all.dropFirst()) where attempt.reason == .insufficientFunds {
+            let transfer = attempt.transfer
+            guard next.key == attempt.key, next.transfer.amount == transfer.amount else { continue }
+            return "after the load, account \(transfer.from) was said to lack the funds for \(transfer.amount), "
+                + "although it had that much before and afterwards"
+        }
+        return nil
     }
 
     private static func fate(of attempt: Attempt) -> String {

@@ -66,6 +66,17 @@ struct BankDrainTests {
         }
     }
 
+    @Test("neither conflicts nor a limit on a transfer hide a missing check of funds", arguments: [false, true])
+    func hiddenCredit(hasLimit: Bool) throws {
+        var asked = 0
+        let found = try objections { payment, balances in
+            if payment.from == 1 { asked += 1 }
+            if hasLimit ? payment.amount > 1_500 : payment.from == 1 && asked < 10 { return conflict }
+            return payment.settle(in: &balances, credit: payment.from == 1 ? 1 : 0)
+        }
+        #expect(found == ["no-overdraft violated"])
+    }
+
     @Test("a bank that aborts most transfers gets the passes that it needs")
     func manyConflicts() throws {
         var asked = 0
