@@ -17,4 +17,16 @@ struct StaleReadTests {
         #expect(ConsistencyChecker.check(history: history, model: .linearizable, budget: budget).isViolated)
         #expect(ConsistencyChecker.check(history: history, model: .sequential, budget: budget).isCorrect)
     }
+
+    @Test("puts that were sent again after a timeout don't prevent the proof", .slow)
+    func retriedPuts() {
+        var history = LaggingStore(keys: 200, lag: 300).history(seed: 1)
+        for var put in history.prefix(400) where put.kind == .put {
+            put.outcome = .indeterminate
+            put.returnedNanoseconds = KeyValueOperation.never
+            history.append(put)
+        }
+        let budget = ConsistencyChecker.Budget(time: .seconds(60))
+        #expect(ConsistencyChecker.check(history: history, model: .sequential, budget: budget).isCorrect)
+    }
 }

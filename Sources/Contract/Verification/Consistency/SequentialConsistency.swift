@@ -16,6 +16,12 @@ enum SequentialConsistency {
         var some = budget
         some.time = budget.time / 4
         if case .correct = LinearizabilityChecker.check(groups, some) { return .correct }
+        let retried = Set(groups.flatMap(retriedPuts))
+        if !retried.isEmpty {
+            let simpler = SequentialHistory(groups, without: retried)
+            var timely = TimelyOrder(simpler, deadline: min(deadline, ContinuousClock.now + budget.time / 4))
+            if timely.exists() { return .correct }
+        }
         let history = SequentialHistory(groups)
         var timely = TimelyOrder(history, deadline: min(deadline, ContinuousClock.now + budget.time / 2))
         if timely.exists() { return .correct }
@@ -31,6 +37,15 @@ enum SequentialConsistency {
             }
             return .violated(few.violation(of: .sequential, key: nil, reason))
         }
+    }
+
+    /// The unanswered puts of a value that an answered put has written too.
+    ///
+    /// The searches are fast only if each value has one writer. An order without these puts is still a proof.
+    private static func retriedPuts(_ group: KeyGroup) -> [KeyValueOperation] {
+        let puts = (0..<group.count).map { group[$0] }.filter { $0.kind == .put }
+        let answered = Set(puts.filter { $0.hasReturned }.map { $0.argument })
+        return puts.filter { !$0.hasReturned && answered.contains($0.argument) }
     }
 
     /// Finds a violation that involves only one key.

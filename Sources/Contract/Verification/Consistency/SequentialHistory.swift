@@ -39,15 +39,17 @@ struct SequentialHistory {
         var value: UInt64
     }
 
-    /// - Parameter groups: the operations of each key, without failed operations and reads that never returned.
-    init(_ groups: [KeyGroup]) {
+    /// - Parameters:
+    ///   - groups: the operations of each key, without failed operations and reads that never returned.
+    ///   - omitted: unanswered writes that are taken not to have happened.
+    init(_ groups: [KeyGroup], without omitted: Set<KeyValueOperation> = []) {
         order = VersionGraph(nodeCount: 0, edges: [])
         var all: [(operation: KeyValueOperation, key: Int32)] = []
         for (key, group) in groups.enumerated() {
             let kinds = OperationKinds(group)
             let own = (0..<group.count).map { group[$0] }
             keys.append(Key(recurring: RecurringStates(own, kinds)))
-            for operation in SearchHistory.relevant(own, kinds) {
+            for operation in SearchHistory.relevant(own, kinds) where !omitted.contains(operation) {
                 all.append((operation, Int32(truncatingIfNeeded: key)))
             }
         }
