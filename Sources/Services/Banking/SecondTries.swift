@@ -117,7 +117,9 @@ struct SecondTries: Sendable {
         let repeats = zip(UInt32(0)..., transfers).map {
             SecondTry(key: .init(.repetition, $0), from: $1.from, to: $1.to, receivers: $1.receivers, amount: $1.amount)
         }
-        return repeats.filter { attempts(at: $0).last?.transfer.outcome != .committed }
+        // Attempts without an answer may have spent the money.
+        let covered = repeats.filter { $0.amount * Int64($0.receivers) <= ledger.balances[$0.from, default: .max] }
+        return covered.filter { attempts(at: $0).last?.transfer.outcome != .committed }
     }
 
     private func attempts(at secondTry: SecondTry) -> [Attempt] {
@@ -170,7 +172,7 @@ struct SecondTries: Sendable {
         let payment = "a transfer of \(transfer.amount) from account \(transfer.from) to account \(transfer.to)"
         let lack =
             last.key.purpose == .overdraft
-            ? "wasn't refused for a lack of funds, although it exceeded the balance"
+            ? "was neither done nor refused for a lack of funds"
             : "didn't go through, although the balance covered it"
         return "after the load, \(payment) \(lack): the last of \(own.count) attempts \(Self.fate(of: last))"
     }

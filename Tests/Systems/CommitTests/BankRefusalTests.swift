@@ -175,6 +175,21 @@ struct BankRefusalTests {
         }
     }
 
+    @Test("a repeat that was done without an answer may use up its payer's money")
+    func spentByRepeats() throws {
+        var history = try History()
+        history.pay(8, .answered(.committed), at: 1)
+        history.pay(1, .answered(.aborted(.lockConflict)), at: 3)
+        history.end(with: [200, 1_800])
+        var asked = 0
+        history.judge.answerSecondTries(from: [200, 1_800]) { payment, balances in
+            asked += 1
+            let end = payment.settle(in: &balances)
+            return asked <= 2 ? .indeterminate(.timedOut) : end
+        }
+        #expect(asked > 2 && history.verdict == nil)
+    }
+
     @Test("the listed history has each transfer with its reason, and the final balances")
     func listing() throws {
         let labels = try doubtful(refused).judge.events.map(\.label)
