@@ -27,6 +27,8 @@ LIMIT_SECONDS = 3600
 SPLIT_MODULE = "CommandTests."
 # The long suites start first.
 FIRST_MODULES = ("HarnessTests", "LoopbackRuntimeTests", SPLIT_MODULE)
+# Beside other suites, its large servers and their `leader:` commands miss their time limits.
+LONE_SUITE = "CommandTests.ExampleSystemTests"
 
 
 @dataclass
@@ -172,7 +174,8 @@ def main() -> int:
     logs.mkdir(exist_ok=True)
     suites = find_suites(arguments.build.absolute() / "coordbenchPackageTests.xctest", logs, arguments.pattern)
     try:
-        run(suites)
+        run([suite for suite in suites if suite.name != LONE_SUITE])
+        run([suite for suite in suites if suite.name == LONE_SUITE])
     except KeyboardInterrupt:
         return 130
     return 0 if report(suites) else 1
