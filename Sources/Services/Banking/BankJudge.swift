@@ -9,6 +9,7 @@ import Verification
 public struct BankJudge: HistoryJudge {
     private let promise: TransactionPromise
     private let accounts: Int
+    private let salt: UInt32
     /// The opening balances, changed by the committed transfers that were dropped.
     private var balances: [Int64]
     private var dropped = (transfers: 0, committed: 0, audits: 0)
@@ -44,13 +45,14 @@ public struct BankJudge: HistoryJudge {
     public init(options: WorkloadOptions, promise: TransactionPromise) {
         self.promise = promise
         accounts = BankSource.accounts(options)
+        salt = BankSource.salt(options)
         final = Array(repeating: nil, count: accounts)
         balances = Array(repeating: BankSource.openingBalance, count: accounts)
         (unread, foreignMoney) = options.keyPrefix == nil ? (0, 0) : (accounts, nil)
         let total = Int64(accounts) * BankSource.openingBalance
         halfDone = HalfDoneTransfers(total: total)
         funds = FundsEvidence(total: total)
-        refusals = RefusalEvidence(opening: balances, promise: promise)
+        refusals = RefusalEvidence(opening: balances, promise: promise, salt: salt)
         isolation = IsolationEvidence(total: total)
         hasTransfers = [BankOperationKind.transfer, .local, .payout].contains { options.mix.kinds.contains($0.name) }
     }
@@ -73,7 +75,7 @@ public struct BankJudge: HistoryJudge {
                 transaction: id, from: from, to: to, receivers: count, amount: amount, outcome: outcome,
                 client: UInt16(truncatingIfNeeded: user), invokedNanoseconds: sent,
                 returnedNanoseconds: outcome == .indeterminate ? .max : received)
-            if SecondTry.isAttempt(transfer), !final.contains(nil) {
+            if SecondTry.isAttempt(transfer), refusals.secondTries.haveBegun || !final.contains(nil) {
                 others += 1
                 return refusals.secondTries.record(transfer, abortedFor: Self.reason(completion))
             }
@@ -136,7 +138,7 @@ public struct BankJudge: HistoryJudge {
         let total = balances.reduce(0, &+)
         halfDone = HalfDoneTransfers(total: total)
         funds = FundsEvidence(total: total)
-        refusals = RefusalEvidence(opening: balances, promise: promise)
+        refusals = RefusalEvidence(opening: balances, promise: promise, salt: salt)
         isolation = IsolationEvidence(total: total)
     }
 
@@ -165,10 +167,10 @@ public struct BankJudge: HistoryJudge {
         return FinalFunds(balances: read, margins: margins)
     }
 
-    /// The final balances, or those that the second tries have left if they are lower.
+    /// The final balances, or those to which the second tries have overdrawn an account.
     private var lowestBalances: [Int64?] {
         var lowest = final
-        for (account, balance) in refusals.secondTries.ledger.balances {
+        for (account, balance) in refusals.secondTries.ledger.overdrafts {
             lowest[Int(account)] = min(balance, lowest[Int(account)] ?? balance)
         }
         return lowest

@@ -46,12 +46,16 @@ public struct BankSource: OperationSource {
         nextID = UInt64(Self.number(of: user, in: options)) << 32
     }
 
-    /// The upper half of the ids of a user's transfers. It depends on the key prefix, to avoid ids that earlier runs
-    /// have used on an external server.
+    /// The upper half of the ids of a user's transfers.
     private static func number(of user: Int, in options: WorkloadOptions) -> UInt32 {
+        (salt(options) &+ UInt32(truncatingIfNeeded: user + 1)) & 0x7FFF_FFFF
+    }
+
+    /// A digest of the key prefix, to avoid ids that earlier runs have used on an external server.
+    static func salt(_ options: WorkloadOptions) -> UInt32 {
         // FNV-1a; ids fit into a signed integer.
         let digest = (options.keyPrefix ?? "").utf8.reduce(UInt32(0)) { ($0 ^ UInt32($1)) &* 16_777_619 }
-        return (digest &+ UInt32(truncatingIfNeeded: user + 1)) & 0x7FFF_FFFF
+        return digest & 0x7FFF_FFFF
     }
 
     private static func kinds(_ options: WorkloadOptions) -> [BankOperationKind] {

@@ -4,19 +4,18 @@ import Verification
 ///
 /// Two neighbours take turns. One asks to pay the other 1 more than its balance, which shows a reservation that was
 /// released twice. Then it pays its balance, which shows one that was never released. Only a later balance of zero ends
-/// its turn, whatever the bank has answered.
+/// its turn, whatever the bank has answered. In the end the money is paid back, because a bank may outlive the run.
 struct Drains: Sendable {
-    /// A conflict may come before the check of funds. A bank that never names a lack of funds gets this many attempts.
-    private static let mostOverdrafts = 4
-
     private let accounts: UInt32
     /// Whether the load has used each pair of neighbours.
     private var isUsed: [Bool]
+    private var ordinaryTransfers = (all: 0, uncommitted: 0)
     private(set) var namesLackOfFunds = false
-    /// The next four are by the number of the turn.
+    /// The next five are by the number of the turn.
     private var refused: Set<UInt32> = []
     private var overdrafts: [UInt32: Int] = [:]
     private var unconfirmed: [UInt32: TransferRecord] = [:]
+    private var mayHavePaid: Set<UInt32> = []
     private var ended: Set<UInt32> = []
     private var largestPaid = BankSource.largestAmount
     private var largestPiece = BankOperation.amountLimit
@@ -28,20 +27,25 @@ struct Drains: Sendable {
 
     /// Takes a transfer of the load.
     mutating func note(_ transfer: TransferRecord, isRefused: Bool) {
-        if isRefused, transfer.amount <= BankSource.largestAmount { namesLackOfFunds = true }
         transfer.forEachChange { account, _ in isUsed[account / 2] = true }
+        guard transfer.amount <= BankSource.largestAmount else { return }
+        if isRefused { namesLackOfFunds = true }
+        ordinaryTransfers.all += 1
+        if transfer.outcome != .committed { ordinaryTransfers.uncommitted += 1 }
     }
 
-    mutating func record(overdraft: TransferRecord, isRefused: Bool) {
-        let turn = SecondTry.Key(overdraft).number
+    mutating func record(overdraft: TransferRecord, inTurn turn: UInt32, isRefused: Bool) {
+        if overdraft.outcome != .aborted { mayHavePaid.insert(turn) }
         overdrafts[turn, default: 0] += 1
         guard isRefused else { return }
         refused.insert(turn)
         namesLackOfFunds = true
     }
 
-    mutating func record(drain: TransferRecord) {
-        if drain.outcome != .aborted { unconfirmed[SecondTry.Key(drain).number] = drain }
+    mutating func record(drain: TransferRecord, inTurn turn: UInt32) {
+        guard drain.outcome != .aborted else { return }
+        mayHavePaid.insert(turn)
+        unconfirmed[turn] = drain
         if drain.outcome == .committed { largestPaid = max(largestPaid, drain.amount) }
     }
 
@@ -56,14 +60,20 @@ struct Drains: Sendable {
 
     /// The next transfer of each turn that hasn't ended, in the order of the turns.
     func open(balance: (UInt32) -> Int64) -> [SecondTry] {
-        (0..<UInt32(2 * isUsed.count)).compactMap { turn in
-            guard isUsed[Int(turn / 2)], !ended.contains(turn) else { return nil }
+        let blindOverdrafts = blindOverdrafts
+        var donors = (0..<accounts).filter { balance($0) > 0 }
+        return turns.compactMap { turn in
+            guard !ended.contains(turn), !isTooRich(turn, balance) else { return nil }
             let from = account(withTurn: turn)
             let to = account(withTurn: turn ^ 1)
             let money = balance(from)
-            guard (1..<BankOperation.amountLimit).contains(money) else { return nil }
+            guard money > 0 else {
+                let isPaidByNeighbour = !ended.contains(turn ^ 1) && (balance(to) > 0 || turn % 2 == 1)
+                guard !isPaidByNeighbour, let donor = donors.popLast() else { return nil }
+                return SecondTry(key: .init(.funding, turn), from: donor, to: from, amount: 1)
+            }
             let needsOverdraft =
-                namesLackOfFunds ? !refused.contains(turn) : overdrafts[turn, default: 0] < Self.mostOverdrafts
+                namesLackOfFunds ? !refused.contains(turn) : overdrafts[turn, default: 0] < blindOverdrafts
             if needsOverdraft, money < largestPiece {
                 return SecondTry(key: .init(.overdraft, turn), from: from, to: to, amount: money + 1)
             }
@@ -71,6 +81,46 @@ struct Drains: Sendable {
             return SecondTry(key: .init(.drain, turn), from: from, to: to, amount: min(payable, largestPiece))
         }
     }
+
+    /// The transfers that undo the drains.
+    ///
+    /// - Parameter gain: how much more an account has than at the end of the load.
+    func refunds(gain: (UInt32) -> Int64) -> [SecondTry] {
+        turns.compactMap { turn in
+            guard mayHavePaid.contains(turn) else { return nil }
+            let from = account(withTurn: turn ^ 1)
+            let to = account(withTurn: turn)
+            let amount = min(gain(from), 0 &- gain(to), largestPiece)
+            return amount > 0 ? SecondTry(key: .init(.refund, turn), from: from, to: to, amount: amount) : nil
+        }
+    }
+
+    /// The first account whose turn would need a larger transfer than a bank has to take.
+    func tooRichAccount(balance: (UInt32) -> Int64) -> UInt32? {
+        turns.first { !ended.contains($0) && isTooRich($0, balance) }.map(account(withTurn:))
+    }
+
+    private func isTooRich(_ turn: UInt32, _ balance: (UInt32) -> Int64) -> Bool {
+        let both = Double(balance(account(withTurn: turn))) + Double(balance(account(withTurn: turn ^ 1)))
+        return both >= Double(BankOperation.amountLimit)
+    }
+
+    /// The attempts at an overdraft in a bank that never names a lack of funds.
+    ///
+    /// A conflict may come before the check of funds. At the load's rate of aborts, conflicts end all these attempts
+    /// in one turn of 10,000. A bank that needs more than the limit runs out of waves, and so doesn't pass.
+    private var blindOverdrafts: Int {
+        let rate = Double(ordinaryTransfers.uncommitted) / Double(ordinaryTransfers.all + 1)
+        var attempts = 0
+        var chance = 1.0
+        while chance > 0.0001, attempts < SecondTries.mostWaves {
+            attempts += 1
+            chance *= rate
+        }
+        return max(4, attempts)
+    }
+
+    private var turns: [UInt32] { (0..<UInt32(2 * isUsed.count)).filter { isUsed[Int($0 / 2)] } }
 
     /// With an odd number of accounts, the last but one is in two pairs.
     private func account(withTurn turn: UInt32) -> UInt32 { turn < accounts ? turn : turn - 2 }

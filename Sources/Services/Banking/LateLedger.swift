@@ -12,6 +12,8 @@ struct FinalFunds {
 /// Holds the balances that are read after the final ones against the ``SecondTries``.
 struct LateLedger: Sendable {
     private(set) var balances: [UInt32: Int64] = [:]
+    /// The first balance below zero of each account. A refund may have raised it since.
+    private(set) var overdrafts: [UInt32: Int64] = [:]
     /// The accounts that an attempt has touched since they were read.
     private(set) var unread: Set<UInt32> = []
     /// The sum of the committed changes of each account.
@@ -31,9 +33,10 @@ struct LateLedger: Sendable {
     mutating func record(balance: Int64, of account: UInt32) {
         unread.remove(account)
         balances[account] = balance
+        if balance < 0, overdrafts[account] == nil { overdrafts[account] = balance }
     }
 
-    var hasOverdraft: Bool { balances.values.contains { $0 < 0 } }
+    var hasOverdraft: Bool { !overdrafts.isEmpty }
 
     /// The first account whose balance no outcome of the unanswered transfers explains.
     func mismatch(since funds: FinalFunds) -> (account: UInt32, found: Int64, expected: Int64)? {

@@ -45,9 +45,9 @@ struct RefusalEvidence: Sendable {
     private var doubt: String?
     var secondTries: SecondTries
 
-    init(opening: [Int64], promise: TransactionPromise) {
+    init(opening: [Int64], promise: TransactionPromise, salt: UInt32) {
         self.opening = opening
-        secondTries = SecondTries(accounts: opening.count)
+        secondTries = SecondTries(accounts: opening.count, salt: salt)
         lagNanoseconds = promise.isolation.hidesHalfDone ? .milliseconds(250) : .seconds(5)
     }
 

@@ -13,9 +13,9 @@ struct SecondTries: Sendable {
     private struct Attempt {
         let transfer: TransferRecord
         let reason: AbortReason?
+        let key: SecondTry.Key
 
         var wave: Int { SecondTry.wave(of: transfer) }
-        var key: SecondTry.Key { SecondTry.Key(transfer) }
         var mayHaveTimedOut: Bool {
             reason == nil && transfer.outcome != .committed
                 && transfer.returnedNanoseconds > transfer.invokedNanoseconds + 250_000_000
@@ -28,7 +28,8 @@ struct SecondTries: Sendable {
         }
     }
 
-    private static let mostWaves = 2_000
+    /// The refunds may take as many again.
+    static let mostWaves = 2_000
     /// The next three count the waves since the last progress.
     private static let mostIdleWaves = 64
     private static let idleWavesBeforePieces = 32
@@ -45,30 +46,43 @@ struct SecondTries: Sendable {
     private var slowWaves: Set<Int> = []
     /// How often in a row the balances from this account on weren't answered.
     private var failedReads: [UInt32: Int] = [:]
+    private var isRefunding = false
+    private let salt: UInt32
 
-    init(accounts: Int) { drains = Drains(accounts: accounts) }
+    init(accounts: Int, salt: UInt32) {
+        drains = Drains(accounts: accounts)
+        self.salt = salt
+    }
 
     var haveBegun: Bool { !attempts.isEmpty }
 
     /// - Parameter reason: nil unless the bank has answered with an abort.
     mutating func record(_ transfer: TransferRecord, abortedFor reason: AbortReason?) {
-        let attempt = Attempt(transfer: transfer, reason: reason)
+        let attempt = Attempt(transfer: transfer, reason: reason, key: SecondTry.Key(transfer, salt: salt))
         attempts[transfer.from, default: []].append(attempt)
         ledger.record(transfer)
         switch attempt.key.purpose {
-        case .repetition: break
-        case .overdraft: drains.record(overdraft: transfer, isRefused: reason == .insufficientFunds)
-        case .drain: drains.record(drain: transfer)
+        case .repetition, .funding: break
+        case .refund:
+            if !isRefunding { noteProgress(inWave: attempt.wave - 1) }
+            isRefunding = true
+        case .overdraft:
+            drains.record(overdraft: transfer, inTurn: attempt.key.number, isRefused: reason == .insufficientFunds)
+        case .drain: drains.record(drain: transfer, inTurn: attempt.key.number)
         }
         let mayBeRefusal = reason == .insufficientFunds || !drains.namesLackOfFunds
         if attempt.mayHaveTimedOut {
             slowWaves.insert(attempt.wave)
         } else if transfer.outcome == .committed || (attempt.key.purpose == .overdraft && mayBeRefusal) {
-            firstIdleWave = attempt.wave + 1
-            slowWaves = []
+            noteProgress(inWave: attempt.wave)
         } else if reason != .insufficientFunds, attempt.wave >= firstIdleWave + Self.idleWavesBeforePieces {
             drains.payInPieces()
         }
+    }
+
+    private mutating func noteProgress(inWave wave: Int) {
+        firstIdleWave = wave + 1
+        slowWaves = []
     }
 
     mutating func record(balances: ArraySlice<Int64>, from first: UInt32) {
@@ -86,13 +100,17 @@ struct SecondTries: Sendable {
     // MARK: Sending
 
     func operations(inWave wave: Int, after funds: FinalFunds) -> [BankOperation] {
-        guard wave < Self.mostWaves, failedReads.values.allSatisfy({ $0 < Self.mostSlowWaves }) else { return [] }
+        guard wave < 2 * Self.mostWaves, failedReads.values.allSatisfy({ $0 < Self.mostSlowWaves }) else { return [] }
         guard ledger.unread.isEmpty else { return reads(among: UInt32(funds.balances.count)) }
-        guard wave < firstIdleWave + Self.mostIdleWaves, slowWaves.count < Self.mostSlowWaves else { return [] }
-        guard falseRefusal(after: funds) == nil, wrongBalance(after: funds) == nil, !ledger.hasOverdraft else {
-            return []
-        }
-        return nextTries(after: funds).map { $0.operation(inWave: UInt16(wave)) }
+        return tries(inWave: wave, after: funds).map { $0.operation(inWave: UInt16(wave), salt: salt) }
+    }
+
+    private func tries(inWave wave: Int, after funds: FinalFunds) -> [SecondTry] {
+        let isStalled = wave >= firstIdleWave + Self.mostIdleWaves || slowWaves.count >= Self.mostSlowWaves
+        if isRefunding { return isStalled ? [] : refunds(after: funds) }
+        let isViolated = falseRefusal(after: funds) != nil || wrongBalance(after: funds) != nil || ledger.hasOverdraft
+        let open = isStalled || isViolated || wave >= Self.mostWaves ? [] : nextTries(after: funds)
+        return open.isEmpty ? refunds(after: funds) : open
     }
 
     private func reads(among accounts: UInt32) -> [BankOperation] {
@@ -105,11 +123,24 @@ struct SecondTries: Sendable {
     private func nextTries(after funds: FinalFunds) -> [SecondTry] {
         var tries = openRepeats(after: funds)
         var busy = Set(tries.flatMap { $0.accounts })
-        for drain in drains.open(balance: { ledger.balances[$0] ?? funds.balances[Int($0)] }) {
+        for drain in drains.open(balance: { balance(of: $0, after: funds) }) {
             if busy.isDisjoint(with: drain.accounts) { tries.append(drain) }
             busy.formUnion(drain.accounts)
         }
         return tries
+    }
+
+    /// A bank that moves wrong amounts gets none, because they could hide that or lose more.
+    private func refunds(after funds: FinalFunds) -> [SecondTry] {
+        guard ledger.mismatch(since: funds) == nil else { return [] }
+        var busy: Set<UInt32> = []
+        return drains.refunds { balance(of: $0, after: funds) &- funds.balances[Int($0)] }.filter {
+            busy.insert($0.from).inserted && busy.insert($0.to).inserted
+        }
+    }
+
+    private func balance(of account: UInt32, after funds: FinalFunds) -> Int64 {
+        ledger.balances[account] ?? funds.balances[Int(account)]
     }
 
     private func openRepeats(after funds: FinalFunds) -> [SecondTry] {
@@ -158,12 +189,17 @@ struct SecondTries: Sendable {
     /// Describes what the bank has failed to show; nil if all tries have succeeded, or none was sent.
     func doubt(after funds: FinalFunds) -> String? {
         // A violation of another property has ended the tries.
-        guard haveBegun, !ledger.hasOverdraft, wrongBalance(after: funds) == nil else { return nil }
+        guard !ledger.hasOverdraft, wrongBalance(after: funds) == nil else { return nil }
+        guard funds.balances.allSatisfy({ $0 >= 0 }) else { return nil }
+        if let account = drains.tooRichAccount(balance: { balance(of: $0, after: funds) }) {
+            return "account \(account) and its neighbour have 2³² or more, too much to check that they can spend it"
+        }
+        guard haveBegun else { return nil }
         guard failedReads.isEmpty else { return "after the load, further transfers left the balances unreadable" }
         if let change = ledger.changeOfTotal(since: funds) {
             return "after the load, further transfers changed the sum of the balances by \(change)"
         }
-        let open = nextTries(after: funds).map { attempts(at: $0) }
+        let open = (nextTries(after: funds) + refunds(after: funds)).map { attempts(at: $0) }
         if open.isEmpty, ledger.unread.isEmpty { return passingRefusal }
         guard let own = open.max(by: { $0.count < $1.count }), let last = own.last, own.count > 1 else {
             return "the trial ended before each account had paid and received money after the load"
@@ -177,9 +213,9 @@ struct SecondTries: Sendable {
         return "after the load, \(payment) \(lack): the last of \(own.count) attempts \(Self.fate(of: last))"
     }
 
-    /// A drain that was refused, although the next attempt at it found the same balance.
+    /// A drain or refund that was refused, although the next attempt at it found the same balance.
     private var passingRefusal: String? {
-        let all = allAttempts.filter { $0.key.purpose == .drain }
+        let all = allAttempts.filter { [.drain, .refund].contains($0.key.purpose) }
         for (attempt, next) in zip(all, all.dropFirst()) where attempt.reason == .insufficientFunds {
             let transfer = attempt.transfer
             guard next.key == attempt.key, next.transfer.amount == transfer.amount else { continue }

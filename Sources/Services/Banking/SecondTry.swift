@@ -3,9 +3,9 @@ import Verification
 /// A transfer after the load.
 ///
 /// Each attempt has an id of its own: 32 bits for the try's number, a mark that no id of the load has, the try's
-/// purpose, and 16 bits for the wave.
+/// purpose, and 16 bits for the wave. The number is mixed with the run's ``BankSource/salt(_:)``.
 struct SecondTry: Sendable {
-    enum Purpose: UInt8 { case repetition, overdraft, drain }
+    enum Purpose: UInt8 { case repetition, overdraft, drain, funding, refund }
 
     /// What all attempts at one try share.
     struct Key: Hashable {
@@ -17,9 +17,9 @@ struct SecondTry: Sendable {
             self.number = number
         }
 
-        init(_ attempt: TransferRecord) {
+        init(_ attempt: TransferRecord, salt: UInt32) {
             purpose = Purpose(rawValue: UInt8(truncatingIfNeeded: attempt.transaction >> 16)) ?? .repetition
-            number = UInt32(attempt.transaction >> 32)
+            number = UInt32(attempt.transaction >> 32) ^ salt
         }
     }
 
@@ -33,9 +33,10 @@ struct SecondTry: Sendable {
 
     var accounts: [UInt32] { [from] + Array(to..<to + UInt32(receivers)) }
 
-    func operation(inWave wave: UInt16) -> BankOperation {
+    func operation(inWave wave: UInt16, salt: UInt32) -> BankOperation {
         let lowerHalf = Self.mark | UInt64(key.purpose.rawValue) << 16 | UInt64(wave)
-        return .transfer(id: UInt64(key.number) << 32 | lowerHalf, from: from, to: to, count: receivers, amount: amount)
+        let upperHalf = UInt64(key.number ^ salt) << 32
+        return .transfer(id: upperHalf | lowerHalf, from: from, to: to, count: receivers, amount: amount)
     }
 
     static func isAttempt(_ transfer: TransferRecord) -> Bool { transfer.transaction & mark != 0 }

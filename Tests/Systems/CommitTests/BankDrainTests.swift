@@ -9,11 +9,16 @@ struct BankDrainTests {
     private let conflict = Completion<BankResult>.answered(.aborted(.lockConflict))
 
     /// The verdicts that aren't `correct`, after a load without a flaw.
-    private func objections(accounts: Int = 5, _ bank: (AskedPayment, inout [Int64]) -> Completion<BankResult>) throws
+    private func objections(
+        accounts: Int = 5, opening: [Int64]? = nil, prefix: String = "run", aborts: Int = 0,
+        _ bank: (AskedPayment, inout [Int64]) -> Completion<BankResult>
+    ) throws
         -> [String]
     {
+        var options = WorkloadOptions(mix: try OperationMix(parsing: "transfer"), keyCount: accounts)
+        options.keyPrefix = prefix
         var judge = BankJudge(
-            options: WorkloadOptions(mix: try OperationMix(parsing: "transfer"), keyCount: accounts),
+            options: options,
             promise: TransactionPromise(atomicity: .compensated, isolation: .readUncommitted))
         func record(_ operation: BankOperation, _ result: BankResult) {
             let time = UInt64(judge.count)
@@ -21,10 +26,14 @@ struct BankDrainTests {
         }
         let count = UInt32(accounts)
         record(.open(first: 0, count: count, balance: 1_000), .committed)
+        let final = opening ?? [Int64](repeating: 1_000, count: accounts)
+        record(.balances(first: 0, count: count), .values(final))
         for from in 0..<count {
             record(.transfer(id: UInt64(from), from: from, to: (from + 1) % count, amount: 1), .committed)
         }
-        let final = [Int64](repeating: 1_000, count: accounts)
+        for number in 0..<aborts {
+            record(.transfer(id: UInt64(accounts + number), from: 0, to: 1, amount: 1), .aborted(.lockConflict))
+        }
         record(.balances(first: 0, count: count), .values(final))
         judge.answerSecondTries(from: final, bank)
         let verdicts = judge.verdicts(budgetNanoseconds: .seconds(60))
@@ -41,6 +50,60 @@ struct BankDrainTests {
     func lockedPayee(account: Int) throws {
         let found = try objections { $0.to == account ? conflict : $0.settle(in: &$1) }
         #expect(found == ["true-refusals unknown"])
+    }
+
+    @Test("the money is paid back, whatever the funds show", arguments: 0..<5, [Int64(-1), 0, 1])
+    func refunds(account: Int, credit: Int64) throws {
+        let opening: [Int64] = [700, 50_000, 0, 300, 9]
+        var left: [Int64] = []
+        let found = try objections(opening: opening) { payment, balances in
+            defer { left = balances }
+            return payment.settle(in: &balances, credit: payment.from == account && !payment.isRefund ? credit : 0)
+        }
+        #expect(left == opening)
+        #expect(found.isEmpty == (credit == 0))
+    }
+
+    @Test("money that can't be paid back is no pass")
+    func failedRefund() throws {
+        #expect(try objections { $0.isRefund ? conflict : $0.settle(in: &$1) } == ["true-refusals unknown"])
+    }
+
+    @Test("empty accounts get money for their turn", arguments: 0..<5, [Int64(-1), 0, 1])
+    func emptyAccounts(account: Int, credit: Int64) throws {
+        for opening: [Int64] in [[0, 0, 0, 0, 9], [9, 0, 0, 0, 0]] {
+            let found = try objections(opening: opening) { $0.settle(in: &$1, credit: $0.from == account ? credit : 0) }
+            #expect(found.isEmpty == (credit == 0))
+        }
+    }
+
+    @Test("accounts that no transfer can empty are no pass")
+    func richAccounts() throws {
+        let found = try objections(opening: Array(repeating: 1 << 40, count: 5)) { $0.settle(in: &$1) }
+        #expect(found == ["true-refusals unknown"])
+    }
+
+    @Test("two runs on one server share no id")
+    func ids() throws {
+        var ids: [UInt64] = []
+        for prefix in ["first", "second"] {
+            _ = try objections(prefix: prefix) {
+                ids.append($0.id)
+                return $0.settle(in: &$1)
+            }
+        }
+        #expect(ids.count > 20 && Set(ids).count == ids.count && ids.allSatisfy { $0 <= Int64.max })
+    }
+
+    @Test("conflicts hide no overdraft in a bank that gives no reasons", arguments: [Int64(0), 1])
+    func noReasons(credit: Int64) throws {
+        var asked = 0
+        let found = try objections(aborts: 20) { payment, balances in
+            if payment.from == 3 { asked += 1 }
+            let own = payment.from == 3 && asked >= 10 ? credit : 0
+            return payment.amount > balances[payment.from] + own ? conflict : payment.settle(in: &balances, credit: own)
+        }
+        #expect(found == (credit == 0 ? [] : ["no-overdraft violated"]))
     }
 
     @Test("no account of a large bank is left out")

@@ -8,6 +8,9 @@ struct AskedPayment {
     let from: Int
     let to: Int
     let amount: Int64
+    let id: UInt64
+
+    var isRefund: Bool { UInt8(truncatingIfNeeded: id >> 16) == SecondTry.Purpose.refund.rawValue }
 
     /// Pays if the balance and the credit cover the amount.
     func settle(in balances: inout [Int64], credit: Int64 = 0) -> Completion<BankResult> {
@@ -33,7 +36,7 @@ extension BankJudge {
                 switch operation {
                 case .transfer(let id, let from, let to, _, let amount):
                     #expect(ids.insert(id).inserted)
-                    end = bank(AskedPayment(from: Int(from), to: Int(to), amount: amount), &balances)
+                    end = bank(AskedPayment(from: Int(from), to: Int(to), amount: amount, id: id), &balances)
                 case .balances(let first, let count):
                     end = .answered(.values(Array(balances[Int(first)..<Int(first + count)])))
                 default: Issue.record("\(operation) is no second try")

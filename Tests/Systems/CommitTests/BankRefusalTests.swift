@@ -43,6 +43,7 @@ struct BankRefusalTests {
         mutating func answerSecondTries(_ bank: (Int, Int64) -> Completion<BankResult>) -> [Int64] {
             var amounts: [Int64] = []
             judge.answerSecondTries(from: balances) { payment, balances in
+                if payment.isRefund { return payment.settle(in: &balances) }
                 guard payment.from == 0, payment.amount <= balances[0] else { return payment.settle(in: &balances) }
                 let end = bank(amounts.count, balances[0] - payment.amount)
                 amounts.append(payment.amount)

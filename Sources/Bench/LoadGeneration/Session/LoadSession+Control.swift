@@ -92,7 +92,7 @@ extension LoadSession {
 
     /// The judge decides what their failures mean. Later waves go one at a time and pause longer, so conflicts pass.
     private func sendSecondTries(wave: Int) {
-        guard phase == .epilogue, plan.isUsersOwn, plan.isJudged, share.generator == 0, !scripts.lacksAnswers,
+        guard phase == .epilogue, plan.systemFile != nil, plan.isJudged, share.generator == 0, !scripts.lacksAnswers,
             !isInterrupted
         else { return awaitConvergence() }
         let count = service.prepare(.secondTries(wave: wave))

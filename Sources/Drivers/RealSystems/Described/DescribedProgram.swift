@@ -87,9 +87,11 @@ struct DescribedProgram: Deployable {
         guard let demand, system.file.service != .lock else { return }
         guard system.file.service == .store, system.verbs.contains(.delete) else {
             let reason =
-                system.file.service == .store
-                ? "\(system.file.source) has no delete, so the load's keys would stay"
-                : "the keys of transactions are numbers, which may be in use and can't be removed"
+                switch system.file.service {
+                case .store: "\(system.file.source) has no delete, so the load's keys would stay"
+                case .bank: "it moves money, up to whole balances, between the accounts 0, 1, 2 and so on"
+                default: "the keys of transactions are numbers, which may be in use and can't be removed"
+                }
             throw TrialError.wouldDisturb(address: demand.plan.connect[0], reason: reason)
         }
         try demand.checkMemory()

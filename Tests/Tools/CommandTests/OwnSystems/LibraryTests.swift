@@ -42,6 +42,20 @@ struct LibraryTests {
         #expect(run.result.output.contains(/from\s+account\s+0\s/) == (status == 5))
     }
 
+    @Test("a running bank is checked after the load too", arguments: [("none", Int32(0)), ("reserved", 5)])
+    func runningBank(way: String, status: Int32) async throws {
+        try await OwnServers.with { servers in
+            let port = try servers.port()
+            try await servers.start(
+                "exec redis-server --bind 127.0.0.1 --port \(port) --save ''", until: "redis-cli -p \(port) ping")
+            let run = try await OwnSystem.run(
+                file("bank", "atomic", way: way),
+                "--connect 127.0.0.1:\(port) --allow-harm --key-count 16 --requests 500 --duration 120s --warm-up 0s")
+            #expect(run.result.status == status, "\(run.result.testDescription)")
+            #expect(run.result.output.contains(/from\s+account\s+0\s/) == (status == 5))
+        }
+    }
+
     @Test("a ring has its balance beside ours, and no time")
     func ring() async throws {
         let run = try await OwnSystem.run(
