@@ -2,6 +2,7 @@ import Dispatch
 import Foundation
 import Glibc
 import LoadGeneration
+import LoopbackRuntime
 
 /// A program that is run to its end.
 package enum ChildProgram {
@@ -34,19 +35,19 @@ package enum ChildProgram {
         process.executableURL = URL(fileURLWithPath: words[0].contains("/") ? words[0] : "/usr/bin/env")
         process.arguments = words[0].contains("/") ? Array(words.dropFirst()) : words
         process.standardInput = FileHandle.nullDevice
-        let pipe = Pipe()
         if let log {
             guard FileManager.default.createFile(atPath: log, contents: nil),
                 let file = FileHandle(forWritingAtPath: log)
             else { throw .cannotLog(path: log, reason: String(cString: strerror(errno))) }
             process.standardOutput = file
-            process.standardError = file
-        } else {
-            process.standardOutput = pipe
-            process.standardError = pipe
         }
         do {
-            try process.run()
+            // Foundation's descriptors stay open on exec, and it sees a program's end only when all copies are closed.
+            try withoutOtherSpawns {
+                if log == nil { process.standardOutput = Pipe() }
+                process.standardError = process.standardOutput
+                try process.run()
+            }
         } catch {
             throw .cannotStart(program: words[0], reason: "\(error.localizedDescription)")
         }
@@ -56,7 +57,7 @@ package enum ChildProgram {
         }
         if let seconds { endLate(process, number, seconds: seconds) }
         var text = Data()
-        if log == nil {
+        if let pipe = process.standardOutput as? Pipe {
             while let part = try? pipe.fileHandleForReading.read(upToCount: 1 << 16), !part.isEmpty {
                 if text.count < 1 << 20 { text.append(part) }
             }

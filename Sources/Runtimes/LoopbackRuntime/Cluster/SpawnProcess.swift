@@ -1,4 +1,12 @@
 import Glibc
+import Synchronization
+
+private let spawning = Mutex(())
+
+/// Holds ``spawnProcess(_:input:output:errors:extras:)`` back while `body` has descriptors that a child would inherit.
+package func withoutOtherSpawns(_ body: () throws -> Void) throws {
+    try spawning.withLock { _ in try body() }
+}
 
 /// Starts a program in a process group of its own, so that Ctrl-C reaches only the parent, which then stops its children
 /// in order. The child has no blocked signals and default dispositions: a child of a Dispatch thread would inherit others.
@@ -39,7 +47,7 @@ package func spawnProcess(_ words: [String], input: Int32, output: String?, erro
     arguments.append(nil)
     defer { for argument in arguments { free(argument) } }
     var process: pid_t = 0
-    let result = posix_spawn(&process, words[0], &actions, &attributes, arguments, environ)
+    let result = spawning.withLock { _ in posix_spawn(&process, words[0], &actions, &attributes, arguments, environ) }
     if result != 0 { errno = result }
     return result == 0 ? process : nil
 }
