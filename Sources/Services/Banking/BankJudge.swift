@@ -41,6 +41,9 @@ public struct BankJudge: HistoryJudge {
     private let hasTransfers: Bool
     /// Whether accounts couldn't be read because of a parked transaction.
     private var isParked = false
+    private var expectsSecondTries = false
+    /// Whether the servers may have other users.
+    private var isShared = false
 
     public init(options: WorkloadOptions, promise: TransactionPromise) {
         self.promise = promise
@@ -51,7 +54,7 @@ public struct BankJudge: HistoryJudge {
         (unread, foreignMoney) = options.keyPrefix == nil ? (0, 0) : (accounts, nil)
         let total = Int64(accounts) * BankSource.openingBalance
         halfDone = HalfDoneTransfers(total: total)
-        funds = FundsEvidence(total: total)
+        funds = FundsEvidence(opening: balances)
         refusals = RefusalEvidence(opening: balances, promise: promise, salt: salt)
         isolation = IsolationEvidence(total: total)
         hasTransfers = [BankOperationKind.transfer, .local, .payout].contains { options.mix.kinds.contains($0.name) }
@@ -137,7 +140,7 @@ public struct BankJudge: HistoryJudge {
         guard unread == 0 else { return }
         let total = balances.reduce(0, &+)
         halfDone = HalfDoneTransfers(total: total)
-        funds = FundsEvidence(total: total)
+        funds = FundsEvidence(opening: balances)
         refusals = RefusalEvidence(opening: balances, promise: promise, salt: salt)
         isolation = IsolationEvidence(total: total)
     }
@@ -167,13 +170,15 @@ public struct BankJudge: HistoryJudge {
         return FinalFunds(balances: read, margins: margins)
     }
 
-    /// The final balances, or those to which the second tries have overdrawn an account.
-    private var lowestBalances: [Int64?] {
-        var lowest = final
-        for (account, balance) in refusals.secondTries.ledger.overdrafts {
-            lowest[Int(account)] = min(balance, lowest[Int(account)] ?? balance)
-        }
-        return lowest
+    /// Other users of shared servers may have money in further accounts. Its changes look like wrong audits.
+    private func excusingOtherUsers(_ judged: JudgedProperty) -> JudgedProperty {
+        guard isShared, judged.verdict.isViolated else { return judged }
+        let last = audits.all.last { $0.invokedNanoseconds >= finalRead?.received ?? .max }
+        guard foreignMoney != 0 || last?.total != final.reduce(Int64(0), { $0 &+ ($1 ?? 0) }) else { return judged }
+        let reason =
+            "audits found different totals, but may count other users' money; "
+            + "let audit sum only the accounts 0 to \(accounts - 1)"
+        return JudgedProperty(property: judged.property, verdict: .unknown(reason: reason), basis: judged.basis)
     }
 
     /// Returns true: the history can always be checked in pieces.
@@ -235,13 +240,14 @@ public struct BankJudge: HistoryJudge {
         }
         var refusals = refusals
         refusals.check(among: atomic.transfers.dropFirst(settledTransfers))
-        if let finalFunds {
+        if expectsSecondTries, let finalFunds {
             refusals.checkSecondTries(after: finalFunds)
             if !atomicVerdict.isViolated, let wrong = refusals.secondTries.wrongBalance(after: finalFunds) {
                 atomicVerdict = .violated(wrong)
             }
         }
-        let ofFunds = isReady ? [funds.verdict(final: lowestBalances), refusals.verdict].compactMap { $0 } : []
+        let ofOverdrafts = funds.verdict(final: self.final, late: refusals.secondTries.overdraft)
+        let ofFunds = isReady ? [ofOverdrafts, refusals.verdict].compactMap { $0 } : []
         let atomicity = JudgedProperty(
             property: promise.atomicity.rawValue, verdict: atomicVerdict,
             basis: "\(dropped.transfers + transfers.count) transfers on \(accounts) accounts, \(committed) committed, "
@@ -256,7 +262,8 @@ public struct BankJudge: HistoryJudge {
             basis: "\(dropped.audits + audits.count) audits of \(accounts) accounts")
         var isolation = isolation
         if isReady { isolation.add(atomic.audits.dropFirst(settledAudits), among: atomic.transfers) }
-        return [atomicity, conservation] + (isReady ? isolation.verdict.map { [$0] } ?? [] : []) + ofFunds
+        let ofAudits = [conservation] + (isReady ? isolation.verdict.map { [$0] } ?? [] : [])
+        return [atomicity] + ofAudits.map(excusingOtherUsers) + ofFunds
     }
 
     /// Statistics on the partial transfers that audits have seen; empty if the isolation level hides them.
@@ -266,8 +273,13 @@ public struct BankJudge: HistoryJudge {
 extension BankJudge: UserNamingJudge {}
 
 extension BankJudge: DoubtingJudge {
-    package func secondTries(inWave wave: Int) -> [any Sendable] {
-        finalFunds.map { refusals.secondTries.operations(inWave: wave, after: $0) } ?? []
+    package mutating func expectSecondTries(onSharedServers isShared: Bool) {
+        expectsSecondTries = true
+        self.isShared = isShared
+    }
+
+    package func secondTries(inWave wave: Int, isEnding: Bool) -> WaveOfTries {
+        finalFunds.map { refusals.secondTries.operations(inWave: wave, after: $0, isEnding: isEnding) } ?? WaveOfTries()
     }
 }
 

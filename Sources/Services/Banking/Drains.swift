@@ -5,20 +5,26 @@ import Verification
 /// Two neighbours take turns. One asks to pay the other 1 more than its balance, which shows a reservation that was
 /// released twice. Then it pays its balance, which shows one that was never released. Only a later balance of zero ends
 /// its turn, whatever the bank has answered. In the end the money is paid back, because a bank may outlive the run.
+///
+/// A turn begins with a *race*: several payments at once, each of more than half of the balance. The load has such races
+/// too, but later money hides their overdrafts.
 struct Drains: Sendable {
+    /// Only this many turns have a race.
+    private static let mostRaces = 256
+
     private let accounts: UInt32
     /// Whether the load has used each pair of neighbours.
     private var isUsed: [Bool]
     private var ordinaryTransfers = (all: 0, uncommitted: 0)
     private(set) var namesLackOfFunds = false
-    /// The next five are by the number of the turn.
+    /// The next six are by the number of the turn.
+    private var raced: Set<UInt32> = []
     private var refused: Set<UInt32> = []
     private var overdrafts: [UInt32: Int] = [:]
     private var unconfirmed: [UInt32: TransferRecord] = [:]
     private var mayHavePaid: Set<UInt32> = []
     private var ended: Set<UInt32> = []
-    private var largestPaid = BankSource.largestAmount
-    private var largestPiece = BankOperation.amountLimit
+    private var piece = PieceSize()
 
     init(accounts: Int) {
         self.accounts = UInt32(accounts)
@@ -34,6 +40,11 @@ struct Drains: Sendable {
         if transfer.outcome != .committed { ordinaryTransfers.uncommitted += 1 }
     }
 
+    mutating func record(race: TransferRecord, inTurn turn: UInt32) {
+        raced.insert(turn)
+        if race.outcome != .aborted { mayHavePaid.insert(turn) }
+    }
+
     mutating func record(overdraft: TransferRecord, inTurn turn: UInt32, isRefused: Bool) {
         if overdraft.outcome != .aborted { mayHavePaid.insert(turn) }
         overdrafts[turn, default: 0] += 1
@@ -46,7 +57,7 @@ struct Drains: Sendable {
         guard drain.outcome != .aborted else { return }
         mayHavePaid.insert(turn)
         unconfirmed[turn] = drain
-        if drain.outcome == .committed { largestPaid = max(largestPaid, drain.amount) }
+        if drain.outcome == .committed { piece.note(paid: drain.amount) }
     }
 
     /// Ends the turns of the accounts that have become empty.
@@ -55,14 +66,16 @@ struct Drains: Sendable {
         unconfirmed = unconfirmed.filter { !ended.contains($0.key) }
     }
 
-    /// From now on, no drain exceeds one that has committed. The bank may limit the size of a transfer.
-    mutating func payInPieces() { largestPiece = largestPaid }
+    /// The bank may limit the size of a transfer. The races so far may then have shown nothing.
+    mutating func payInPieces() {
+        if piece.shrink() { raced = [] }
+    }
 
     /// The next transfer of each turn that hasn't ended, in the order of the turns.
     func open(balance: (UInt32) -> Int64) -> [SecondTry] {
         let blindOverdrafts = blindOverdrafts
         var donors = (0..<accounts).filter { balance($0) > 0 }
-        return turns.compactMap { turn in
+        return turns.enumerated().compactMap { place, turn in
             guard !ended.contains(turn), !isTooRich(turn, balance) else { return nil }
             let from = account(withTurn: turn)
             let to = account(withTurn: turn ^ 1)
@@ -72,25 +85,31 @@ struct Drains: Sendable {
                 guard !isPaidByNeighbour, let donor = donors.popLast() else { return nil }
                 return SecondTry(key: .init(.funding, turn), from: donor, to: from, amount: 1)
             }
+            if place < Self.mostRaces, !raced.contains(turn), (3...piece.largest).contains(money) {
+                return SecondTry(key: .init(.race, turn), from: from, to: to, amount: money / 2 + 1)
+            }
             let needsOverdraft =
                 namesLackOfFunds ? !refused.contains(turn) : overdrafts[turn, default: 0] < blindOverdrafts
-            if needsOverdraft, money < largestPiece {
+            if needsOverdraft, money < piece.largest {
                 return SecondTry(key: .init(.overdraft, turn), from: from, to: to, amount: money + 1)
             }
             let payable = needsOverdraft ? money - 1 : money
-            return SecondTry(key: .init(.drain, turn), from: from, to: to, amount: min(payable, largestPiece))
+            return SecondTry(key: .init(.drain, turn), from: from, to: to, amount: min(payable, piece.largest))
         }
     }
 
     /// The transfers that undo the drains.
     ///
-    /// - Parameter gain: how much more an account has than at the end of the load.
+    /// - Parameter gain: how much more an account has than it would without its own and its neighbours' turns.
     func refunds(gain: (UInt32) -> Int64) -> [SecondTry] {
         turns.compactMap { turn in
             guard mayHavePaid.contains(turn) else { return nil }
             let from = account(withTurn: turn ^ 1)
             let to = account(withTurn: turn)
-            let amount = min(gain(from), 0 &- gain(to), largestPiece)
+            // An account in two pairs also gets what it owes to its other neighbour.
+            let isInTwoPairs = accounts % 2 == 1 && to == accounts - 2
+            let owed = isInTwoPairs ? max(0, 0 &- gain(2 * to - from)) : 0
+            let amount = min(gain(from), owed &- gain(to), piece.largest)
             return amount > 0 ? SecondTry(key: .init(.refund, turn), from: from, to: to, amount: amount) : nil
         }
     }

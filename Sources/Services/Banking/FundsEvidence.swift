@@ -6,7 +6,7 @@ import Verification
 /// Clients don't know an account's balance while others use it. So only two things show a missing check: a committed
 /// transfer of more money than the bank has, and a final balance below zero.
 struct FundsEvidence: Sendable {
-    /// The sum of all balances.
+    /// The sum of all balances above zero.
     private let total: Int64
     /// The transfers of the kind `overdraft` that were refused for lack of funds.
     private var refused = 0
@@ -15,8 +15,13 @@ struct FundsEvidence: Sendable {
     /// The committed transfers of more money than the bank has, and the first of them.
     private var paid = 0
     private var firstPaid: TransferRecord?
+    /// The accounts that were below zero before the load.
+    private let debts: [Int: Int64]
 
-    init(total: Int64) { self.total = total }
+    init(opening: [Int64]) {
+        total = opening.reduce(0) { $0 &+ max(0, $1) }
+        debts = Dictionary(uniqueKeysWithValues: zip(0..., opening).filter { $0.1 < 0 })
+    }
 
     mutating func record(_ transfer: TransferRecord, _ completion: Completion<BankResult>) {
         if transfer.outcome == .committed { hasCommitted = true }
@@ -28,8 +33,10 @@ struct FundsEvidence: Sendable {
     }
 
     /// The verdict on `no-overdraft`; nil if the run hasn't tested it.
-    func verdict(final: [Int64?]) -> JudgedProperty? {
-        let overdrawn = final.indices.filter { final[$0] ?? 0 < 0 }
+    ///
+    /// - Parameter late: an overdraft by the ``SecondTries``.
+    func verdict(final: [Int64?], late: Counterexample?) -> JudgedProperty? {
+        let overdrawn = final.indices.filter { final[$0] ?? 0 < debts[$0, default: 0] }
         let verdict: Verdict
         if let transfer = firstPaid {
             let summary =
@@ -37,6 +44,10 @@ struct FundsEvidence: Sendable {
             verdict = .violated(Counterexample(summary: summary, events: [transfer.event.asOffender]))
         } else if let account = overdrawn.first {
             verdict = .violated(Counterexample(summary: "overdraft: account \(account) ends at \(final[account] ?? 0)"))
+        } else if let late {
+            verdict = .violated(late)
+        } else if let account = debts.keys.min() {
+            verdict = .unknown(reason: "account \(account) was below zero before the load")
         } else if refused > 0, hasCommitted {
             verdict = .correct
         } else {
@@ -44,7 +55,8 @@ struct FundsEvidence: Sendable {
         }
         return JudgedProperty(
             property: "no-overdraft", verdict: verdict,
-            basis: "\(refused) of \(refused + paid) transfers beyond the payer's funds refused; \(overdrawn.count) of "
+            basis:
+                "\(refused) of \(refused + paid) transfers beyond the payer's funds refused; \(final.count { $0 ?? 0 < 0 }) of "
                 + "\(final.count { $0 != nil }) final balances below zero")
     }
 }

@@ -1,3 +1,4 @@
+import ProtocolKit
 import Verification
 
 /// Has a bank show after the load that no account and no money is stuck.
@@ -46,6 +47,8 @@ struct SecondTries: Sendable {
     private var slowWaves: Set<Int> = []
     /// How often in a row the balances from this account on weren't answered.
     private var failedReads: [UInt32: Int] = [:]
+    /// The changes of each account that no refund undoes, because they are as small as those of the load.
+    private var keptChanges: [UInt32: Int64] = [:]
     private var isRefunding = false
     private let salt: UInt32
 
@@ -62,7 +65,9 @@ struct SecondTries: Sendable {
         attempts[transfer.from, default: []].append(attempt)
         ledger.record(transfer)
         switch attempt.key.purpose {
-        case .repetition, .funding: break
+        case .repetition, .funding:
+            if transfer.outcome == .committed { transfer.forEachChange { keptChanges[UInt32($0), default: 0] += $1 } }
+        case .race: drains.record(race: transfer, inTurn: attempt.key.number)
         case .refund:
             if !isRefunding { noteProgress(inWave: attempt.wave - 1) }
             isRefunding = true
@@ -99,17 +104,22 @@ struct SecondTries: Sendable {
 
     // MARK: Sending
 
-    func operations(inWave wave: Int, after funds: FinalFunds) -> [BankOperation] {
-        guard wave < 2 * Self.mostWaves, failedReads.values.allSatisfy({ $0 < Self.mostSlowWaves }) else { return [] }
-        guard ledger.unread.isEmpty else { return reads(among: UInt32(funds.balances.count)) }
-        return tries(inWave: wave, after: funds).map { $0.operation(inWave: UInt16(wave), salt: salt) }
+    func operations(inWave wave: Int, after funds: FinalFunds, isEnding: Bool) -> WaveOfTries {
+        guard wave < 2 * Self.mostWaves, failedReads.values.allSatisfy({ $0 < Self.mostSlowWaves }) else {
+            return WaveOfTries()
+        }
+        guard ledger.unread.isEmpty else { return WaveOfTries(reads(among: UInt32(funds.balances.count))) }
+        let tries = tries(inWave: wave, after: funds, isEnding: isEnding || wave >= Self.mostWaves)
+        let operations = tries.flatMap { $0.operations(inWave: UInt16(wave), salt: salt) }
+        return WaveOfTries(operations, hasRaces: operations.count > tries.count)
     }
 
-    private func tries(inWave wave: Int, after funds: FinalFunds) -> [SecondTry] {
+    private func tries(inWave wave: Int, after funds: FinalFunds, isEnding: Bool) -> [SecondTry] {
+        guard funds.balances.allSatisfy({ $0 >= 0 }) else { return [] }
         let isStalled = wave >= firstIdleWave + Self.mostIdleWaves || slowWaves.count >= Self.mostSlowWaves
         if isRefunding { return isStalled ? [] : refunds(after: funds) }
         let isViolated = falseRefusal(after: funds) != nil || wrongBalance(after: funds) != nil || ledger.hasOverdraft
-        let open = isStalled || isViolated || wave >= Self.mostWaves ? [] : nextTries(after: funds)
+        let open = isStalled || isViolated || isEnding ? [] : nextTries(after: funds)
         return open.isEmpty ? refunds(after: funds) : open
     }
 
@@ -134,7 +144,10 @@ struct SecondTries: Sendable {
     private func refunds(after funds: FinalFunds) -> [SecondTry] {
         guard ledger.mismatch(since: funds) == nil else { return [] }
         var busy: Set<UInt32> = []
-        return drains.refunds { balance(of: $0, after: funds) &- funds.balances[Int($0)] }.filter {
+        let all = drains.refunds {
+            balance(of: $0, after: funds) &- funds.balances[Int($0)] &- keptChanges[$0, default: 0]
+        }
+        return all.filter {
             busy.insert($0.from).inserted && busy.insert($0.to).inserted
         }
     }
@@ -186,22 +199,41 @@ struct SecondTries: Sendable {
             events: own.sorted { $0.wave < $1.wave }.suffix(12).map { $0.event })
     }
 
-    /// Describes what the bank has failed to show; nil if all tries have succeeded, or none was sent.
+    /// The last attempts that overdrew an account.
+    var overdraft: Counterexample? {
+        guard let (account, balance) = ledger.overdrafts.min(by: { $0.key < $1.key }) else { return nil }
+        let own = attempts[account, default: []].filter { $0.key.purpose != .refund }
+        let last = own.filter { $0.wave == own.last?.wave }
+        let paid = last.count { $0.transfer.outcome == .committed }
+        let cause = paid > 1 ? "by \(paid) payments at the same time" : "after the load"
+        return Counterexample(
+            summary: "overdraft: account \(account) fell to \(balance) \(cause)",
+            events: last.map { $0.transfer.outcome == .committed ? $0.event.asOffender : $0.event })
+    }
+
+    /// Describes what the bank has failed to show; nil if all tries have succeeded.
     func doubt(after funds: FinalFunds) -> String? {
+        guard let lack = lack(after: funds) else { return nil }
+        let isPaidBack = ledger.unread.isEmpty && refunds(after: funds).isEmpty
+        return isPaidBack ? lack : lack + "; some accounts' money may still be with their neighbours"
+    }
+
+    private func lack(after funds: FinalFunds) -> String? {
         // A violation of another property has ended the tries.
         guard !ledger.hasOverdraft, wrongBalance(after: funds) == nil else { return nil }
         guard funds.balances.allSatisfy({ $0 >= 0 }) else { return nil }
         if let account = drains.tooRichAccount(balance: { balance(of: $0, after: funds) }) {
             return "account \(account) and its neighbour have 2³² or more, too much to check that they can spend it"
         }
-        guard haveBegun else { return nil }
         guard failedReads.isEmpty else { return "after the load, further transfers left the balances unreadable" }
         if let change = ledger.changeOfTotal(since: funds) {
             return "after the load, further transfers changed the sum of the balances by \(change)"
         }
         let open = (nextTries(after: funds) + refunds(after: funds)).map { attempts(at: $0) }
         if open.isEmpty, ledger.unread.isEmpty { return passingRefusal }
-        guard let own = open.max(by: { $0.count < $1.count }), let last = own.last, own.count > 1 else {
+        guard let own = open.max(by: { $0.count < $1.count }), let last = own.last, own.count > 1,
+            last.transfer.outcome != .committed
+        else {
             return "the trial ended before each account had paid and received money after the load"
         }
         let transfer = last.transfer
@@ -227,7 +259,6 @@ struct SecondTries: Sendable {
 
     private static func fate(of attempt: Attempt) -> String {
         switch (attempt.transfer.outcome, attempt.reason) {
-        case (.committed, _): "was confirmed, but no balance of 0 was read"
         case (.indeterminate, _): "got no definite answer"
         case (_, nil): "failed"
         case (_, .insufficientFunds): "was refused for a lack of funds"

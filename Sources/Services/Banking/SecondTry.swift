@@ -2,10 +2,10 @@ import Verification
 
 /// A transfer after the load.
 ///
-/// Each attempt has an id of its own: 32 bits for the try's number, a mark that no id of the load has, the try's
-/// purpose, and 16 bits for the wave. The number is mixed with the run's ``BankSource/salt(_:)``.
+/// Each attempt has an id of its own: 32 bits for the try's number, a mark that no id of the load has, the try's copy
+/// and purpose, and 16 bits for the wave. The number is mixed with the run's ``BankSource/salt(_:)``.
 struct SecondTry: Sendable {
-    enum Purpose: UInt8 { case repetition, overdraft, drain, funding, refund }
+    enum Purpose: UInt8 { case repetition, overdraft, drain, funding, refund, race }
 
     /// What all attempts at one try share.
     struct Key: Hashable {
@@ -30,13 +30,17 @@ struct SecondTry: Sendable {
     let to: UInt32
     var receivers: UInt16 = 1
     let amount: Int64
+    /// How many attempts go out at the same time.
+    var copies: UInt64 { key.purpose == .race ? 4 : 1 }
 
     var accounts: [UInt32] { [from] + Array(to..<to + UInt32(receivers)) }
 
-    func operation(inWave wave: UInt16, salt: UInt32) -> BankOperation {
+    func operations(inWave wave: UInt16, salt: UInt32) -> [BankOperation] {
         let lowerHalf = Self.mark | UInt64(key.purpose.rawValue) << 16 | UInt64(wave)
         let upperHalf = UInt64(key.number ^ salt) << 32
-        return .transfer(id: upperHalf | lowerHalf, from: from, to: to, count: receivers, amount: amount)
+        return (0..<copies).map {
+            .transfer(id: upperHalf | lowerHalf | $0 << 24, from: from, to: to, count: receivers, amount: amount)
+        }
     }
 
     static func isAttempt(_ transfer: TransferRecord) -> Bool { transfer.transaction & mark != 0 }

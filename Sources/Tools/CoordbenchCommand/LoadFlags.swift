@@ -76,6 +76,8 @@ extension ServerPasswords {
 struct EvictionFlag: ParsableArguments {
     @Flag(
         name: [.long, .customLong("allow-harm")],
-        help: "Load a running server even if that may evict keys of its users, or use up their connections.")
+        help:
+            "Load a running server even if that may evict keys of its users, use up their connections, or move a bank's money."
+    )
     var allowEviction = false
 }

@@ -10,7 +10,7 @@ struct BankDrainTests {
 
     /// The verdicts that aren't `correct`, after a load without a flaw.
     private func objections(
-        accounts: Int = 5, opening: [Int64]? = nil, prefix: String = "run", aborts: Int = 0,
+        accounts: Int = 5, opening: [Int64]? = nil, prefix: String = "run", aborts: Int = 0, lastWave: Int = .max,
         _ bank: (AskedPayment, inout [Int64]) -> Completion<BankResult>
     ) throws
         -> [String]
@@ -35,7 +35,7 @@ struct BankDrainTests {
             record(.transfer(id: UInt64(accounts + number), from: 0, to: 1, amount: 1), .aborted(.lockConflict))
         }
         record(.balances(first: 0, count: count), .values(final))
-        judge.answerSecondTries(from: final, bank)
+        judge.answerSecondTries(from: final, endingAt: lastWave, bank)
         let verdicts = judge.verdicts(budgetNanoseconds: .seconds(60))
         return verdicts.filter { !$0.verdict.isCorrect }.map { "\($0.property) \($0.verdict.word)" }
     }
@@ -106,6 +106,40 @@ struct BankDrainTests {
         #expect(found == (credit == 0 ? [] : ["no-overdraft violated"]))
     }
 
+    @Test("a check of funds without a lock is a violation, also behind a limit", arguments: 0..<5, [Int64(300), .max])
+    func doubleSpend(account: Int, limit: Int64) throws {
+        let found = try objections { payment, balances in
+            guard payment.amount <= limit else { return conflict }
+            let stale = payment.from == account ? payment.unlockedBalance - balances[account] : 0
+            return payment.settle(in: &balances, credit: stale)
+        }
+        #expect(found == ["no-overdraft violated"])
+    }
+
+    @Test("a check that is cut short pays the money back, and is no pass", arguments: 0..<16)
+    func cutShort(lastWave: Int) throws {
+        var left = [Int64](repeating: 1_000, count: 5)
+        let found = try objections(lastWave: lastWave) { payment, balances in
+            defer { left = balances }
+            return payment.settle(in: &balances)
+        }
+        #expect(left.allSatisfy { $0 == 1_000 })
+        #expect(found == ["true-refusals unknown"])
+    }
+
+    @Test("a debt from before the load is neither a violation nor a pass")
+    func debt() throws {
+        #expect(try objections(opening: [9, -50, 9, 9, 9]) { $0.settle(in: &$1) } == ["no-overdraft unknown"])
+    }
+
+    @Test("pieces grow towards the bank's limit")
+    func largePieces() throws {
+        let found = try objections(accounts: 2, opening: [100_000, 100_000]) {
+            $0.amount > 10_000 ? conflict : $0.settle(in: &$1)
+        }
+        #expect(found.isEmpty)
+    }
+
     @Test("no account of a large bank is left out")
     func largeBank() throws {
         let found = try objections(accounts: 3_500) { $0.settle(in: &$1, credit: $0.from == 3_499 ? 1 : 0) }
@@ -117,7 +151,9 @@ struct BankDrainTests {
         ["both", "payer", "neither"])
     func answers(answer: String, moved: String) throws {
         let found = try objections { payment, balances in
-            guard payment.from == 0, payment.amount <= balances[0] else { return payment.settle(in: &balances) }
+            guard payment.from == 0, payment.purpose != .race, payment.amount <= balances[0] else {
+                return payment.settle(in: &balances)
+            }
             if moved != "neither" { balances[0] -= payment.amount }
             if moved == "both" { balances[payment.to] += payment.amount }
             return ["commit": .answered(.committed), "abort": conflict][answer] ?? .indeterminate(.timedOut)
@@ -134,7 +170,7 @@ struct BankDrainTests {
         var asked = 0
         let found = try objections { payment, balances in
             if payment.from == 1 { asked += 1 }
-            if hasLimit ? payment.amount > 1_500 : payment.from == 1 && asked < 10 { return conflict }
+            if hasLimit ? payment.amount > 700 : payment.from == 1 && asked < 10 { return conflict }
             return payment.settle(in: &balances, credit: payment.from == 1 ? 1 : 0)
         }
         #expect(found == ["no-overdraft violated"])
@@ -153,7 +189,7 @@ struct BankDrainTests {
     @Test("a bank that limits a transfer pays in pieces, which hide no reservation", arguments: [Int64(0), 1])
     func limit(reserved: Int64) throws {
         let found = try objections {
-            $0.amount > 500 ? conflict : $0.settle(in: &$1, credit: $0.from == 1 ? -reserved : 0)
+            $0.amount > 300 ? conflict : $0.settle(in: &$1, credit: $0.from == 1 ? -reserved : 0)
         }
         #expect(found == (reserved == 0 ? [] : ["true-refusals unknown"]))
     }

@@ -9,8 +9,11 @@ struct AskedPayment {
     let to: Int
     let amount: Int64
     let id: UInt64
+    /// What a check of funds without a lock finds: in a race, the payer's balance before the wave.
+    let unlockedBalance: Int64
 
-    var isRefund: Bool { UInt8(truncatingIfNeeded: id >> 16) == SecondTry.Purpose.refund.rawValue }
+    var purpose: SecondTry.Purpose? { .init(rawValue: UInt8(truncatingIfNeeded: id >> 16)) }
+    var isRefund: Bool { purpose == .refund }
 
     /// Pays if the balance and the credit cover the amount.
     func settle(in balances: inout [Int64], credit: Int64 = 0) -> Completion<BankResult> {
@@ -24,19 +27,26 @@ struct AskedPayment {
 extension BankJudge {
     /// Answers each wave backwards, so that the judge can't rely on an order.
     mutating func answerSecondTries(
-        from final: [Int64], _ bank: (AskedPayment, inout [Int64]) -> Completion<BankResult>
+        from final: [Int64], endingAt lastWave: Int = .max,
+        _ bank: (AskedPayment, inout [Int64]) -> Completion<BankResult>
     ) {
+        expectSecondTries(onSharedServers: true)
         var balances = final
         var ids: Set<UInt64> = []
         for wave in 0... {
-            let operations = secondTries(inWave: wave).compactMap { $0 as? BankOperation }
+            let before = balances
+            let tries = secondTries(inWave: wave, isEnding: wave >= lastWave)
+            let operations = tries.operations.compactMap { $0 as? BankOperation }
             if operations.isEmpty { return }
             for operation in operations.reversed() {
                 var end = Completion<BankResult>.failed(.rejected)
                 switch operation {
                 case .transfer(let id, let from, let to, _, let amount):
                     #expect(ids.insert(id).inserted)
-                    end = bank(AskedPayment(from: Int(from), to: Int(to), amount: amount, id: id), &balances)
+                    let seen = (tries.hasRaces ? before : balances)[Int(from)]
+                    let payment = AskedPayment(
+                        from: Int(from), to: Int(to), amount: amount, id: id, unlockedBalance: seen)
+                    end = bank(payment, &balances)
                 case .balances(let first, let count):
                     end = .answered(.values(Array(balances[Int(first)..<Int(first + count)])))
                 default: Issue.record("\(operation) is no second try")

@@ -43,6 +43,7 @@ struct BankRefusalTests {
         mutating func answerSecondTries(_ bank: (Int, Int64) -> Completion<BankResult>) -> [Int64] {
             var amounts: [Int64] = []
             judge.answerSecondTries(from: balances) { payment, balances in
+                if payment.purpose == .race { return .answered(.aborted(.lockConflict)) }
                 if payment.isRefund { return payment.settle(in: &balances) }
                 guard payment.from == 0, payment.amount <= balances[0] else { return payment.settle(in: &balances) }
                 let end = bank(amounts.count, balances[0] - payment.amount)
@@ -118,7 +119,7 @@ struct BankRefusalTests {
         history.pay(10, .answered(.committed), at: 1)
         history.pay(5, from: 1, .answered(.committed), at: 2)
         history.pay(1, completion, at: 3)
-        #expect(history.judge.secondTries(inWave: 0).isEmpty)
+        #expect(history.judge.secondTries(inWave: 0, isEnding: false).operations.isEmpty)
         history.end(with: [500, 1_500])
         return history
     }

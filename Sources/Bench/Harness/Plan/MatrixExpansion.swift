@@ -42,7 +42,10 @@ struct MatrixExpansion {
             if one.mix.isEmpty, one.population.isEmpty, let shared = Self.sharedMix(of: entries) {
                 one.mix = [Placed(shared, at: .builtIn)]
             }
-            if !one.has(.keys), let shared = Self.sharedKeyCount(of: entries, hasFaults: !matrix.faults.isEmpty) {
+            if !one.has(.keys),
+                let shared = Self.sharedKeyCount(
+                    of: entries, hasFaults: !matrix.faults.isEmpty, connects: !one.connect.isEmpty)
+            {
                 try one.setUnlessGiven(.keyCount, to: "\(shared)")
             }
             if one.durability.isEmpty, one.connect.isEmpty, let shared = Self.sharedDurability(of: entries) {
@@ -80,7 +83,8 @@ struct MatrixExpansion {
     /// The default number of keys of the others, if that of a system file differs.
     ///
     /// Few operations may get through a fault, and a stale read shows only on a key that one of them has written.
-    private static func sharedKeyCount(of entries: [CatalogueEntry], hasFaults: Bool) -> Int? {
+    /// On running servers no system gets more than its default, because further accounts of a bank may be in use.
+    private static func sharedKeyCount(of entries: [CatalogueEntry], hasFaults: Bool, connects: Bool) -> Int? {
         guard entries.contains(where: { $0.file != nil }), Set(entries.map(\.service.name)).count == 1,
             let mix = try? OperationMix(parsing: entries[0].service.defaultMix)
         else { return nil }
@@ -89,7 +93,8 @@ struct MatrixExpansion {
         let counts = entries.sorted { $0.file == nil && $1.file != nil }.map {
             $0.client?.loadDefaults.keyCount ?? usual
         }
-        return Set(counts).count > 1 ? counts[0] : nil
+        guard Set(counts).count > 1 else { return nil }
+        return connects ? counts.min() : counts[0]
     }
 
     /// The durability that all systems have, if an outside system's default differs from ours.

@@ -90,22 +90,6 @@ extension LoadSession {
         }
     }
 
-    /// The judge decides what their failures mean. Later waves go one at a time and pause longer, so conflicts pass.
-    private func sendSecondTries(wave: Int) {
-        guard phase == .epilogue, plan.systemFile != nil, plan.isJudged, share.generator == 0, !scripts.lacksAnswers,
-            !isInterrupted
-        else { return awaitConvergence() }
-        let count = service.prepare(.secondTries(wave: wave))
-        guard count > 0 else { return awaitConvergence() }
-        let depth = wave < 12 ? plan.clients : 1
-        scripts.run(count: count, mustSucceed: false, depth: depth) { [unowned self] _ in
-            scripts.forgetFailures()
-            loop.alarms.set(at: MonotonicClock.now() + .milliseconds(5 * UInt64(min(wave, 20)))) { [unowned self] _ in
-                if phase == .epilogue { sendSecondTries(wave: wave + 1) }
-            }
-        }
-    }
-
     /// Writes and reads each key of a user's own system once more after faults, or takes each lock. Then it ends the load.
     ///
     /// A slow load tries a key too rarely to show that it refuses or drops writes.
@@ -165,7 +149,7 @@ extension LoadSession {
             load.recorder.windowEnd = min(load.recorder.windowEnd, now)
         }
         (load.drainNanoseconds, load.drainDeadline) = (grace, min(load.drainDeadline, now + grace))
-        epilogueDeadline = min(epilogueDeadline, now + grace)
+        epilogueDeadline = min(epilogueDeadline, now + (hasTriesToUndo ? Self.undoNanoseconds : grace))
         advance()
     }
 

@@ -40,6 +40,8 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
     /// When the generator pauses or discards the history by itself; nil if several share that decision.
     var historyBound: HistoryBound?
     var epilogueDeadline = UInt64.max
+    /// Whether second tries are under way on servers that outlive the run.
+    var hasTriesToUndo = false
     private(set) lazy var scripts = ScriptRunner(
         timeoutNanoseconds: plan.timeoutNanoseconds, toleratedSilence: plan.followsEvents ? .seconds(10) : 0,
         setAlarm: { [unowned self] in loop.alarms.set(at: $0, $1) },

@@ -15,7 +15,7 @@ final class ScriptRunner {
         /// The judge sees the final state.
         case epilogue
         /// Refused operations are sent again, if the judge doubts the refusals.
-        case secondTries(wave: Int)
+        case secondTries(wave: Int, isEnding: Bool)
         /// Each key is written once more after faults.
         case rewrites
         /// The same clients read those keys, until they find the new values.

@@ -63,6 +63,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     private var scripted: [Operation] = []
     private var part = ScriptRunner.Part.prologue
     var firstScriptClient = 0
+    private(set) var scriptHasRaces = false
     private let promise: any ServicePromise
     /// Nil unless this generator puts the promise at stake in faults.
     private var side: SideRequests<ProvidedService>?
@@ -121,6 +122,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         if seat.recording == .shared { loop.onPassEnd { self.flushHistory() } }
         let calls = ServiceCalls(send: { self.send($0, at: $1, in: $2) }, drawKind: { self.drawKind() })
         let session = LoadSession(seat, driver: erased.driver, service: self, calls: calls, loop: loop)
+        if session.sendsSecondTries { expectSecondTries() }
         let isThreatened = plan.faults.contains(where: \.threatensState)
         let releasesLate = plan.isUsersOwn && plan.pausesHolder
         guard seat.share.generator == 0, plan.isJudged, isThreatened || releasesLate else { return session }
@@ -261,15 +263,26 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
             case .pins: ProvidedService.Source.pins(options: plan.workload)
             case .finalReads: ProvidedService.Source.finalReads(of: places.lazy.map { self.work[Int($0)].source })
             case .epilogue: staked.map { $0.read } + ProvidedService.Source.epilogue(options: plan.workload)
-            case .secondTries(let wave): secondTries(inWave: wave)
+            case .secondTries(let wave, let isEnding): secondTries(inWave: wave, isEnding: isEnding)
             case .rewrites, .readsBack: side?.readsBack ?? []
             }
         return scripted.count
     }
 
-    private func secondTries(inWave wave: Int) -> [Operation] {
-        let tries = judged.lock.withLock { (judged.judge as? any DoubtingJudge)?.secondTries(inWave: wave) }
-        return tries?.compactMap { $0 as? Operation } ?? []
+    private func expectSecondTries() {
+        judged.lock.withLock {
+            guard var judge = judged.judge as? any DoubtingJudge else { return }
+            judge.expectSecondTries(onSharedServers: plan.subject.sharesServers)
+            judged.judge = judge as? ProvidedService.Judge
+        }
+    }
+
+    private func secondTries(inWave wave: Int, isEnding: Bool) -> [Operation] {
+        let tries = judged.lock.withLock {
+            (judged.judge as? any DoubtingJudge)?.secondTries(inWave: wave, isEnding: isEnding)
+        }
+        scriptHasRaces = tries?.hasRaces ?? false
+        return tries?.operations.compactMap { $0 as? Operation } ?? []
     }
 
     func makeLockVisits() -> LockVisits? { side?.makeLockVisits() }
@@ -282,7 +295,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
 
     private func client(ofScripted place: Int) -> Int {
         // A try may have failed only because its client's node is down.
-        let shift = if case .secondTries(let wave) = part { wave / 2 } else { 0 }
+        let shift = if case .secondTries(let wave, _) = part { wave / 2 } else { 0 }
         return (firstScriptClient + place + shift) % clients.count
     }
 

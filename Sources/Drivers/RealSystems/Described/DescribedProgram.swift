@@ -89,7 +89,8 @@ struct DescribedProgram: Deployable {
             let reason =
                 switch system.file.service {
                 case .store: "\(system.file.source) has no delete, so the load's keys would stay"
-                case .bank: "it moves money, up to whole balances, between the accounts 0, 1, 2 and so on"
+                case .bank:
+                    "it moves money, up to whole balances, between the accounts 0 to \(max(1, demand.plan.workload.keyCount - 1))"
                 default: "the keys of transactions are numbers, which may be in use and can't be removed"
                 }
             throw TrialError.wouldDisturb(address: demand.plan.connect[0], reason: reason)

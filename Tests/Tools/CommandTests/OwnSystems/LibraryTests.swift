@@ -56,6 +56,20 @@ struct LibraryTests {
         }
     }
 
+    @Test("a running bank gets no more accounts beside another system, and its refusal names them")
+    func accountsOfRunningBank() async throws {
+        try await OwnServers.with { servers in
+            let port = try servers.port()
+            try await servers.start(
+                "exec redis-server --bind 127.0.0.1 --port \(port) --save ''", until: "redis-cli -p \(port) ping")
+            let bank = file("bank", "atomic", way: "none")
+            let refused = try await OwnSystem.run(bank, "--connect 127.0.0.1:\(port)")
+            refused.result.expect(status: 69, error: "accounts 0 to 63")
+            let plan = try await OwnSystem.run(bank, "2pc --connect 127.0.0.1:\(port) --dry-run --format json")
+            #expect(plan.result.output.contains(/(?i)key_?count"\s*:\s*64/), "\(plan.result.testDescription)")
+        }
+    }
+
     @Test("a ring has its balance beside ours, and no time")
     func ring() async throws {
         let run = try await OwnSystem.run(
