@@ -98,11 +98,12 @@ struct PairedRequest {
         let address = request.scenarios.first?.matrices.first?.connect.first?.value ?? ""
         let durability =
             servers[address]?.durability.map { [(setting: TrialSetting.durability, value: $0.rawValue)] } ?? []
+        let keyCount = sharedLoad().filter { $0.setting == .keyCount }
         let trials = try plan(
             of: Array(subjects.prefix(1)), fields.filter { !elsewhere.contains($0.field) },
-            usual: Self.usual + durability)
+            usual: Self.usual + durability + keyCount)
         let mix = trials.first.map { [(setting: TrialSetting.mix, value: "\($0.workload.mix)")] } ?? []
-        let others = try plan(&request, usual: Self.usual + mix, servers: servers)
+        let others = try plan(&request, usual: Self.usual + mix + keyCount, servers: servers)
         Terminal.warn(try servers.check(others, allowsEviction: allowsEviction))
         return try PairedDesign(
             a: side(subjects.first ?? ""), trials, b: side(servers[address]?.title ?? others.first?.variant ?? address),
