@@ -222,6 +222,13 @@ public struct BankJudge: HistoryJudge {
     /// The verdicts on `atomic` and, if the isolation level hides partial transfers, on `money-conserved`. Those on
     /// `isolated` and `no-overdraft` follow if the run has tested them, and one on `true-refusals` if it objects.
     public func verdicts(budgetNanoseconds: UInt64) -> [JudgedProperty] {
+        let all = verdictsOnHistory(budgetNanoseconds: budgetNanoseconds)
+        guard isShared, let debts = finalFunds.flatMap(refusals.secondTries.debts) else { return all }
+        // A report may show any one of the objections alone.
+        return all.map { JudgedProperty(property: $0.property, verdict: $0.verdict.adding(debts), basis: $0.basis) }
+    }
+
+    private func verdictsOnHistory(budgetNanoseconds: UInt64) -> [JudgedProperty] {
         let final = self.final.compactMap { $0 }
         var atomic = BankHistory(
             initialBalances: balances, finalBalances: final.count == accounts ? final : nil, transfers: transfers.all)
@@ -268,6 +275,15 @@ public struct BankJudge: HistoryJudge {
 
     /// Statistics on the partial transfers that audits have seen; empty if the isolation level hides them.
     public var figures: [(name: String, value: Double)] { promise.isolation.hidesHalfDone ? [] : halfDone.figures }
+}
+
+extension Verdict {
+    fileprivate func adding(_ remark: String) -> Verdict {
+        if case .unknown(let reason) = self { return .unknown(reason: "\(reason); \(remark)") }
+        guard var example = counterexample else { return self }
+        example.summary += "; \(remark)"
+        return .violated(example)
+    }
 }
 
 extension BankJudge: UserNamingJudge {}

@@ -4,10 +4,10 @@ import Verification
 ///
 /// Two neighbours take turns. One asks to pay the other 1 more than its balance, which shows a reservation that was
 /// released twice. Then it pays its balance, which shows one that was never released. Only a later balance of zero ends
-/// its turn, whatever the bank has answered. In the end the money is paid back, because a bank may outlive the run.
+/// its turn, whatever the bank has answered.
 ///
 /// A turn begins with a *race*: several payments at once, each of more than half of the balance. The load has such races
-/// too, but later money hides their overdrafts.
+/// too, but later money hides their overdrafts. They go to both neighbours, because a bank may lock only the payee.
 struct Drains: Sendable {
     /// Only this many turns have a race.
     private static let mostRaces = 256
@@ -17,14 +17,13 @@ struct Drains: Sendable {
     private var isUsed: [Bool]
     private var ordinaryTransfers = (all: 0, uncommitted: 0)
     private(set) var namesLackOfFunds = false
-    /// The next six are by the number of the turn.
+    /// The next five are by the number of the turn.
     private var raced: Set<UInt32> = []
     private var refused: Set<UInt32> = []
     private var overdrafts: [UInt32: Int] = [:]
     private var unconfirmed: [UInt32: TransferRecord] = [:]
-    private var mayHavePaid: Set<UInt32> = []
     private var ended: Set<UInt32> = []
-    private var piece = PieceSize()
+    private(set) var piece = PieceSize()
 
     init(accounts: Int) {
         self.accounts = UInt32(accounts)
@@ -40,13 +39,9 @@ struct Drains: Sendable {
         if transfer.outcome != .committed { ordinaryTransfers.uncommitted += 1 }
     }
 
-    mutating func record(race: TransferRecord, inTurn turn: UInt32) {
-        raced.insert(turn)
-        if race.outcome != .aborted { mayHavePaid.insert(turn) }
-    }
+    mutating func recordRace(inTurn turn: UInt32) { raced.insert(turn) }
 
-    mutating func record(overdraft: TransferRecord, inTurn turn: UInt32, isRefused: Bool) {
-        if overdraft.outcome != .aborted { mayHavePaid.insert(turn) }
+    mutating func recordOverdraft(inTurn turn: UInt32, isRefused: Bool) {
         overdrafts[turn, default: 0] += 1
         guard isRefused else { return }
         refused.insert(turn)
@@ -55,7 +50,6 @@ struct Drains: Sendable {
 
     mutating func record(drain: TransferRecord, inTurn turn: UInt32) {
         guard drain.outcome != .aborted else { return }
-        mayHavePaid.insert(turn)
         unconfirmed[turn] = drain
         if drain.outcome == .committed { piece.note(paid: drain.amount) }
     }
@@ -86,7 +80,10 @@ struct Drains: Sendable {
                 return SecondTry(key: .init(.funding, turn), from: donor, to: from, amount: 1)
             }
             if place < Self.mostRaces, !raced.contains(turn), (3...piece.largest).contains(money) {
-                return SecondTry(key: .init(.race, turn), from: from, to: to, amount: money / 2 + 1)
+                let other = 2 * from &- to
+                return SecondTry(
+                    key: .init(.race, turn), from: from, to: to, amount: money / 2 + 1,
+                    otherPayee: other < accounts ? other : nil)
             }
             let needsOverdraft =
                 namesLackOfFunds ? !refused.contains(turn) : overdrafts[turn, default: 0] < blindOverdrafts
@@ -98,30 +95,14 @@ struct Drains: Sendable {
         }
     }
 
-    /// The transfers that undo the drains.
-    ///
-    /// - Parameter gain: how much more an account has than it would without its own and its neighbours' turns.
-    func refunds(gain: (UInt32) -> Int64) -> [SecondTry] {
-        turns.compactMap { turn in
-            guard mayHavePaid.contains(turn) else { return nil }
-            let from = account(withTurn: turn ^ 1)
-            let to = account(withTurn: turn)
-            // An account in two pairs also gets what it owes to its other neighbour.
-            let isInTwoPairs = accounts % 2 == 1 && to == accounts - 2
-            let owed = isInTwoPairs ? max(0, 0 &- gain(2 * to - from)) : 0
-            let amount = min(gain(from), owed &- gain(to), piece.largest)
-            return amount > 0 ? SecondTry(key: .init(.refund, turn), from: from, to: to, amount: amount) : nil
-        }
-    }
-
-    /// The first account whose turn would need a larger transfer than a bank has to take.
+    /// The first account whose turn would need too large or too many transfers.
     func tooRichAccount(balance: (UInt32) -> Int64) -> UInt32? {
         turns.first { !ended.contains($0) && isTooRich($0, balance) }.map(account(withTurn:))
     }
 
     private func isTooRich(_ turn: UInt32, _ balance: (UInt32) -> Int64) -> Bool {
         let both = Double(balance(account(withTurn: turn))) + Double(balance(account(withTurn: turn ^ 1)))
-        return both >= Double(BankOperation.amountLimit)
+        return both >= Double(piece.reach)
     }
 
     /// The attempts at an overdraft in a bank that never names a lack of funds.

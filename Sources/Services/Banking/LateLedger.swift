@@ -38,14 +38,18 @@ struct LateLedger: Sendable {
 
     var hasOverdraft: Bool { !overdrafts.isEmpty }
 
-    /// The first account whose balance no outcome of the unanswered transfers explains.
-    func mismatch(since funds: FinalFunds) -> (account: UInt32, found: Int64, expected: Int64)? {
-        for (account, found) in balances.sorted(by: { $0.key < $1.key }) where !unread.contains(account) {
+    func balance(of account: UInt32, after funds: FinalFunds) -> Int64 {
+        balances[account] ?? funds.balances[Int(account)]
+    }
+
+    /// The accounts whose balances no outcome of the unanswered transfers explains, in their order.
+    func mismatches(since funds: FinalFunds) -> [(account: UInt32, found: Int64, expected: Int64)] {
+        balances.sorted { $0.key < $1.key }.compactMap { account, found in
+            guard !unread.contains(account) else { return nil }
             let expected = funds.balances[Int(account)] &+ changes[account, default: 0]
             let margin = funds.margins[Int(account)] &+ margins[account, default: 0]
-            if (found &- expected).magnitude > margin { return (account, found, expected) }
+            return (found &- expected).magnitude > margin ? (account, found, expected) : nil
         }
-        return nil
     }
 
     /// By how much the sum of the balances has changed; nil if it hasn't, or that isn't known.

@@ -4,6 +4,9 @@ struct PieceSize: Sendable {
     private var largestPaid = BankSource.largestAmount
     private var isGrowing = false
 
+    /// Two neighbours must have less than this, for their turns to end within ``SecondTries/mostWaves``.
+    var reach: Int64 { isGrowing ? BankOperation.amountLimit : min(500 * largest, BankOperation.amountLimit) }
+
     mutating func note(paid amount: Int64) {
         largestPaid = max(largestPaid, amount)
         if isGrowing, amount == largest { largest = min(2 * amount, BankOperation.amountLimit - 1) }

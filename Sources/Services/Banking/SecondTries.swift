@@ -47,8 +47,7 @@ struct SecondTries: Sendable {
     private var slowWaves: Set<Int> = []
     /// How often in a row the balances from this account on weren't answered.
     private var failedReads: [UInt32: Int] = [:]
-    /// The changes of each account that no refund undoes, because they are as small as those of the load.
-    private var keptChanges: [UInt32: Int64] = [:]
+    private var refunds = Refunds()
     private var isRefunding = false
     private let salt: UInt32
 
@@ -64,15 +63,15 @@ struct SecondTries: Sendable {
         let attempt = Attempt(transfer: transfer, reason: reason, key: SecondTry.Key(transfer, salt: salt))
         attempts[transfer.from, default: []].append(attempt)
         ledger.record(transfer)
+        refunds.record(transfer, for: attempt.key.purpose)
         switch attempt.key.purpose {
-        case .repetition, .funding:
-            if transfer.outcome == .committed { transfer.forEachChange { keptChanges[UInt32($0), default: 0] += $1 } }
-        case .race: drains.record(race: transfer, inTurn: attempt.key.number)
+        case .repetition, .funding: break
+        case .race: drains.recordRace(inTurn: attempt.key.number)
         case .refund:
             if !isRefunding { noteProgress(inWave: attempt.wave - 1) }
             isRefunding = true
         case .overdraft:
-            drains.record(overdraft: transfer, inTurn: attempt.key.number, isRefused: reason == .insufficientFunds)
+            drains.recordOverdraft(inTurn: attempt.key.number, isRefused: reason == .insufficientFunds)
         case .drain: drains.record(drain: transfer, inTurn: attempt.key.number)
         }
         let mayBeRefusal = reason == .insufficientFunds || !drains.namesLackOfFunds
@@ -117,10 +116,10 @@ struct SecondTries: Sendable {
     private func tries(inWave wave: Int, after funds: FinalFunds, isEnding: Bool) -> [SecondTry] {
         guard funds.balances.allSatisfy({ $0 >= 0 }) else { return [] }
         let isStalled = wave >= firstIdleWave + Self.mostIdleWaves || slowWaves.count >= Self.mostSlowWaves
-        if isRefunding { return isStalled ? [] : refunds(after: funds) }
+        if isRefunding { return isStalled ? [] : nextRefunds(after: funds) }
         let isViolated = falseRefusal(after: funds) != nil || wrongBalance(after: funds) != nil || ledger.hasOverdraft
         let open = isStalled || isViolated || isEnding ? [] : nextTries(after: funds)
-        return open.isEmpty ? refunds(after: funds) : open
+        return open.isEmpty ? nextRefunds(after: funds) : open
     }
 
     private func reads(among accounts: UInt32) -> [BankOperation] {
@@ -133,27 +132,33 @@ struct SecondTries: Sendable {
     private func nextTries(after funds: FinalFunds) -> [SecondTry] {
         var tries = openRepeats(after: funds)
         var busy = Set(tries.flatMap { $0.accounts })
-        for drain in drains.open(balance: { balance(of: $0, after: funds) }) {
+        for drain in drains.open(balance: { ledger.balance(of: $0, after: funds) }) {
             if busy.isDisjoint(with: drain.accounts) { tries.append(drain) }
             busy.formUnion(drain.accounts)
         }
-        return tries
+        return Self.withoutPayingPayees(tries)
     }
 
-    /// A bank that moves wrong amounts gets none, because they could hide that or lose more.
-    private func refunds(after funds: FinalFunds) -> [SecondTry] {
-        guard ledger.mismatch(since: funds) == nil else { return [] }
-        var busy: Set<UInt32> = []
-        let all = drains.refunds {
-            balance(of: $0, after: funds) &- funds.balances[Int($0)] &- keptChanges[$0, default: 0]
-        }
-        return all.filter {
-            busy.insert($0.from).inserted && busy.insert($0.to).inserted
+    /// The other payee of a race must not pay meanwhile: a saga may credit it first, and take that back.
+    private static func withoutPayingPayees(_ tries: [SecondTry]) -> [SecondTry] {
+        var payers: Set<UInt32> = []
+        var payees: Set<UInt32> = []
+        return tries.filter {
+            guard !payees.contains($0.from), $0.otherPayee.map(payers.contains) != true else { return false }
+            payers.insert($0.from)
+            if let payee = $0.otherPayee { payees.insert(payee) }
+            return true
         }
     }
 
-    private func balance(of account: UInt32, after funds: FinalFunds) -> Int64 {
-        ledger.balances[account] ?? funds.balances[Int(account)]
+    /// An account with a wrong balance gets none, because that could hide the error or lose more.
+    private func nextRefunds(after funds: FinalFunds) -> [SecondTry] {
+        var busy = Set(ledger.mismatches(since: funds).map { $0.account })
+        return refunds.open(by: ledger, since: funds, largest: drains.piece.largest).filter {
+            guard busy.isDisjoint(with: $0.accounts) else { return false }
+            busy.formUnion($0.accounts)
+            return true
+        }
     }
 
     private func openRepeats(after funds: FinalFunds) -> [SecondTry] {
@@ -191,7 +196,7 @@ struct SecondTries: Sendable {
 
     /// A balance that the tries don't explain.
     func wrongBalance(after funds: FinalFunds) -> Counterexample? {
-        guard let (account, found, expected) = ledger.mismatch(since: funds) else { return nil }
+        guard let (account, found, expected) = ledger.mismatches(since: funds).first else { return nil }
         let own = allAttempts.filter { [$0.transfer.from, $0.transfer.to].contains(account) }
         return Counterexample(
             summary: "wrong balance: account \(account) ended the load with \(funds.balances[Int(account)]); "
@@ -211,25 +216,30 @@ struct SecondTries: Sendable {
             events: last.map { $0.transfer.outcome == .committed ? $0.event.asOffender : $0.event })
     }
 
-    /// Describes what the bank has failed to show; nil if all tries have succeeded.
-    func doubt(after funds: FinalFunds) -> String? {
-        guard let lack = lack(after: funds) else { return nil }
-        let isPaidBack = ledger.unread.isEmpty && refunds(after: funds).isEmpty
-        return isPaidBack ? lack : lack + "; some accounts' money may still be with their neighbours"
+    /// Says which money is still to be paid back; nil if none is.
+    func debts(after funds: FinalFunds) -> String? {
+        let open = refunds.open(by: ledger, since: funds, largest: .max)
+        guard !open.isEmpty || !ledger.unread.isEmpty else { return nil }
+        guard ledger.unread.isEmpty else { return "some accounts' money may still be with their neighbours" }
+        let named = open.prefix(3).map { "account \($0.from) owes \($0.amount) to account \($0.to)" }
+        let more = open.count > named.count ? ["and \(open.count - named.count) more"] : []
+        return "not all money was paid back: " + (named + more).joined(separator: ", ")
     }
 
-    private func lack(after funds: FinalFunds) -> String? {
+    /// Describes what the bank has failed to show; nil if all tries have succeeded.
+    func doubt(after funds: FinalFunds) -> String? {
         // A violation of another property has ended the tries.
         guard !ledger.hasOverdraft, wrongBalance(after: funds) == nil else { return nil }
         guard funds.balances.allSatisfy({ $0 >= 0 }) else { return nil }
-        if let account = drains.tooRichAccount(balance: { balance(of: $0, after: funds) }) {
-            return "account \(account) and its neighbour have 2³² or more, too much to check that they can spend it"
+        if let account = drains.tooRichAccount(balance: { ledger.balance(of: $0, after: funds) }) {
+            return "account \(account) and its neighbour have \(drains.piece.reach) or more, "
+                + "too much to check with transfers of at most \(drains.piece.largest)"
         }
         guard failedReads.isEmpty else { return "after the load, further transfers left the balances unreadable" }
         if let change = ledger.changeOfTotal(since: funds) {
             return "after the load, further transfers changed the sum of the balances by \(change)"
         }
-        let open = (nextTries(after: funds) + refunds(after: funds)).map { attempts(at: $0) }
+        let open = (nextTries(after: funds) + nextRefunds(after: funds)).map { attempts(at: $0) }
         if open.isEmpty, ledger.unread.isEmpty { return passingRefusal }
         guard let own = open.max(by: { $0.count < $1.count }), let last = own.last, own.count > 1,
             last.transfer.outcome != .committed

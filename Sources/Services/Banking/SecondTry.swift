@@ -30,6 +30,9 @@ struct SecondTry: Sendable {
     let to: UInt32
     var receivers: UInt16 = 1
     let amount: Int64
+    /// Every second copy pays this account instead.
+    var otherPayee: UInt32?
+
     /// How many attempts go out at the same time.
     var copies: UInt64 { key.purpose == .race ? 4 : 1 }
 
@@ -39,7 +42,9 @@ struct SecondTry: Sendable {
         let lowerHalf = Self.mark | UInt64(key.purpose.rawValue) << 16 | UInt64(wave)
         let upperHalf = UInt64(key.number ^ salt) << 32
         return (0..<copies).map {
-            .transfer(id: upperHalf | lowerHalf | $0 << 24, from: from, to: to, count: receivers, amount: amount)
+            let payee = $0 % 2 == 0 ? to : otherPayee ?? to
+            return .transfer(
+                id: upperHalf | lowerHalf | $0 << 24, from: from, to: payee, count: receivers, amount: amount)
         }
     }
 

@@ -140,6 +140,51 @@ struct BankDrainTests {
         #expect(found.isEmpty)
     }
 
+    @Test("a lock on the payee doesn't hide a double spend", arguments: 1..<4)
+    func payeeLock(account: Int) throws {
+        var payees: Set<Int> = []
+        let found = try objections { payment, balances in
+            let overlaps = payment.from == account && payees.insert(payment.to).inserted
+            return payment.settle(in: &balances, credit: overlaps ? payment.unlockedBalance - balances[account] : 0)
+        }
+        #expect(found == ["no-overdraft violated"])
+    }
+
+    @Test("an honest bank with aborts and lost answers passes, and gets all money back", arguments: UInt64(0)..<20)
+    func unreliable(seed: UInt64) throws {
+        var random = SeededGenerator(seed: seed)
+        var left: [Int64] = []
+        let found = try objections(accounts: 9) { payment, balances in
+            defer { left = balances }
+            let end = random.chance(0.3) ? conflict : payment.settle(in: &balances)
+            return random.chance(0.1) ? .indeterminate(.timedOut) : end
+        }
+        #expect(found.isEmpty)
+        #expect(left == Array(repeating: 1_000, count: 9))
+    }
+
+    @Test("a wrong balance keeps no other account from its refund")
+    func refundsBesideLoss() throws {
+        var left: [Int64] = []
+        let found = try objections(accounts: 8) { payment, balances in
+            defer { left = balances }
+            if payment.from == 0, payment.purpose == .drain { balances[1] -= 1 }
+            return payment.settle(in: &balances)
+        }
+        #expect(found == ["compensated violated"])
+        #expect(left[4...].allSatisfy { $0 == 1_000 })
+    }
+
+    @Test("a check that would need too many pieces ends early")
+    func tooManyPieces() throws {
+        var asked = 0
+        let found = try objections(accounts: 2, opening: [1_000_000, 1_000_000]) {
+            asked += 1
+            return $0.amount > 1_000 ? conflict : $0.settle(in: &$1)
+        }
+        #expect(found == ["true-refusals unknown"] && asked < 100)
+    }
+
     @Test("no account of a large bank is left out")
     func largeBank() throws {
         let found = try objections(accounts: 3_500) { $0.settle(in: &$1, credit: $0.from == 3_499 ? 1 : 0) }

@@ -149,7 +149,7 @@ extension LoadSession {
             load.recorder.windowEnd = min(load.recorder.windowEnd, now)
         }
         (load.drainNanoseconds, load.drainDeadline) = (grace, min(load.drainDeadline, now + grace))
-        epilogueDeadline = min(epilogueDeadline, now + (hasTriesToUndo ? Self.undoNanoseconds : grace))
+        if hasTriesToUndo { undoSecondTries(at: now) } else { epilogueDeadline = min(epilogueDeadline, now + grace) }
         advance()
     }
 

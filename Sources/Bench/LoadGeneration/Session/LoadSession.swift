@@ -42,6 +42,7 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
     var epilogueDeadline = UInt64.max
     /// Whether second tries are under way on servers that outlive the run.
     var hasTriesToUndo = false
+    var isUndoingTries = false
     private(set) lazy var scripts = ScriptRunner(
         timeoutNanoseconds: plan.timeoutNanoseconds, toleratedSilence: plan.followsEvents ? .seconds(10) : 0,
         setAlarm: { [unowned self] in loop.alarms.set(at: $0, $1) },
@@ -114,6 +115,7 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
             case .entered(let phase): enter(phase, now)
             }
         }
+        if now >= epilogueDeadline { undoSecondTries(at: now) }
         guard phase == .epilogue, now >= epilogueDeadline else { return }
         if !isInterrupted { lacksFinalReads = true }
         end(now)

@@ -108,6 +108,9 @@ final class ScriptRunner {
     /// Leaves the latest script's failures out of ``lacksAnswers``.
     func forgetFailures() { (isUnanswered, failedPlaces) = (false, []) }
 
+    /// The script ends when the operations under way have ended.
+    func dropUnsent() { unsent = 0..<0 }
+
     func abandon() { (underWay, unsent, repeated, onEnd) = ([:], 0..<0, [], nil) }
 
     private func advance() {
