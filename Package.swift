@@ -500,7 +500,8 @@ let package = Package(
         .testTarget(
             name: "CommandTests",
             dependencies: [
-                "Analysis", "Builds", "ByteCoding", "Consensus", "CoordbenchCommand", "Gates", "Harness", "InputFiles",
+                "Analysis", "Builds", "ByteCoding", "Consensus", "CoordbenchCommand", "Deployments", "Gates", "Harness",
+                "InputFiles",
                 "Isolation", "KeyValue", "Ledgers", "LoadGeneration", "LoopbackRuntime", "Measurement", "Placement",
                 "ProtocolKit", "RESP", "Records", "Reporting", "Simulation", "Statistics", "Systems", "Tier", "Torture",
                 "UserText",
