@@ -9,8 +9,8 @@ import Verification
 /// A turn begins with a *race*: several payments at once, each of more than half of the balance. The load has such races
 /// too, but later money hides their overdrafts. They go to both neighbours, because a bank may lock only the payee.
 struct Drains: Sendable {
-    /// Only this many turns have a race.
-    private static let mostRaces = 256
+    /// A turn needs at most this many answered races.
+    private static let mostRaces = 16
 
     private let accounts: UInt32
     /// Whether the load has used each pair of neighbours.
@@ -18,7 +18,7 @@ struct Drains: Sendable {
     private var ordinaryTransfers = (all: 0, uncommitted: 0)
     private(set) var namesLackOfFunds = false
     /// The next five are by the number of the turn.
-    private var raced: Set<UInt32> = []
+    private var races: [UInt32: Races] = [:]
     private var refused: Set<UInt32> = []
     private var overdrafts: [UInt32: Int] = [:]
     private var unconfirmed: [UInt32: TransferRecord] = [:]
@@ -39,7 +39,12 @@ struct Drains: Sendable {
         if transfer.outcome != .committed { ordinaryTransfers.uncommitted += 1 }
     }
 
-    mutating func recordRace(inTurn turn: UInt32) { raced.insert(turn) }
+    /// - Returns: whether the turn has got further.
+    mutating func record(race payment: TransferRecord, abortedFor reason: AbortReason?, inTurn turn: UInt32) -> Bool {
+        let before = races[turn]?.answered ?? 0
+        races[turn, default: Races()].record(payment, abortedFor: reason)
+        return races[turn]?.answered != before
+    }
 
     mutating func recordOverdraft(inTurn turn: UInt32, isRefused: Bool) {
         overdrafts[turn, default: 0] += 1
@@ -62,14 +67,14 @@ struct Drains: Sendable {
 
     /// The bank may limit the size of a transfer. The races so far may then have shown nothing.
     mutating func payInPieces() {
-        if piece.shrink() { raced = [] }
+        if piece.shrink() { races = [:] }
     }
 
     /// The next transfer of each turn that hasn't ended, in the order of the turns.
     func open(balance: (UInt32) -> Int64) -> [SecondTry] {
         let blindOverdrafts = blindOverdrafts
         var donors = (0..<accounts).filter { balance($0) > 0 }
-        return turns.enumerated().compactMap { place, turn in
+        return turns.compactMap { turn in
             guard !ended.contains(turn), !isTooRich(turn, balance) else { return nil }
             let from = account(withTurn: turn)
             let to = account(withTurn: turn ^ 1)
@@ -79,7 +84,10 @@ struct Drains: Sendable {
                 guard !isPaidByNeighbour, let donor = donors.popLast() else { return nil }
                 return SecondTry(key: .init(.funding, turn), from: donor, to: from, amount: 1)
             }
-            if place < Self.mostRaces, !raced.contains(turn), (3...piece.largest).contains(money) {
+            // A race would empty an account that has less than 3.
+            let dueRaces = money < 3 ? 1 : min(blindOverdrafts, Self.mostRaces)
+            let own = races[turn] ?? Races()
+            if !own.areConclusive, own.answered < dueRaces, money <= piece.largest {
                 let other = 2 * from &- to
                 return SecondTry(
                     key: .init(.race, turn), from: from, to: to, amount: money / 2 + 1,

@@ -66,7 +66,9 @@ struct SecondTries: Sendable {
         refunds.record(transfer, for: attempt.key.purpose)
         switch attempt.key.purpose {
         case .repetition, .funding: break
-        case .race: drains.recordRace(inTurn: attempt.key.number)
+        case .race:
+            let isProgress = drains.record(race: transfer, abortedFor: reason, inTurn: attempt.key.number)
+            if isProgress { noteProgress(inWave: attempt.wave) }
         case .refund:
             if !isRefunding { noteProgress(inWave: attempt.wave - 1) }
             isRefunding = true
@@ -247,6 +249,10 @@ struct SecondTries: Sendable {
             return "the trial ended before each account had paid and received money after the load"
         }
         let transfer = last.transfer
+        if last.key.purpose == .race {
+            return "after the load, payments at the same time from account \(transfer.from) didn't show that money "
+                + "is spent only once: the last of \(own.count) attempts \(Self.fate(of: last))"
+        }
         let payment = "a transfer of \(transfer.amount) from account \(transfer.from) to account \(transfer.to)"
         let lack =
             last.key.purpose == .overdraft

@@ -34,7 +34,7 @@ struct SecondTry: Sendable {
     var otherPayee: UInt32?
 
     /// How many attempts go out at the same time.
-    var copies: UInt64 { key.purpose == .race ? 4 : 1 }
+    var copies: UInt64 { key.purpose == .race ? UInt64(Races.payments) : 1 }
 
     var accounts: [UInt32] { [from] + Array(to..<to + UInt32(receivers)) }
 

@@ -22,7 +22,7 @@ struct BankDrainTests {
             promise: TransactionPromise(atomicity: .compensated, isolation: .readUncommitted))
         func record(_ operation: BankOperation, _ result: BankResult) {
             let time = UInt64(judge.count)
-            judge.record(client: 0, user: 0, note: operation, completion: .answered(result), sent: time, received: time)
+            judge.record(client: 0, user: 0, note: operation, completion: .answered(result), sent: 0, received: time)
         }
         let count = UInt32(accounts)
         record(.open(first: 0, count: count, balance: 1_000), .committed)
@@ -112,6 +112,33 @@ struct BankDrainTests {
             guard payment.amount <= limit else { return conflict }
             let stale = payment.from == account ? payment.unlockedBalance - balances[account] : 0
             return payment.settle(in: &balances, credit: stale)
+        }
+        #expect(found == ["no-overdraft violated"])
+    }
+
+    @Test("aborts in the first races hide no double spend", arguments: [3, 4, 12])
+    func abortedRaces(aborts: Int) throws {
+        var asked = 0
+        let found = try objections { payment, balances in
+            guard payment.from == 2, payment.purpose == .race else { return payment.settle(in: &balances) }
+            asked += 1
+            if asked <= aborts { return conflict }
+            return payment.settle(in: &balances, credit: payment.unlockedBalance - balances[2])
+        }
+        #expect(found == ["no-overdraft violated"])
+    }
+
+    @Test("a bank may abort all payments of a race, but races that only fail are no pass", arguments: 0..<3)
+    func racesWithoutCommit(way: Int) throws {
+        let ends = [conflict, .failed(.overloaded), .indeterminate(.timedOut)]
+        let found = try objections { $0.purpose == .race ? ends[way] : $0.settle(in: &$1) }
+        #expect(found == (way == 0 ? [] : ["true-refusals unknown"]))
+    }
+
+    @Test("every account has a race", arguments: [(300, Int64(1_000)), (4, 1), (4, 2)])
+    func racesOfAll(accounts: Int, balance: Int64) throws {
+        let found = try objections(accounts: accounts, opening: Array(repeating: balance, count: accounts)) {
+            $0.settle(in: &$1, credit: $0.from == accounts - 2 ? $0.unlockedBalance - $1[$0.from] : 0)
         }
         #expect(found == ["no-overdraft violated"])
     }
