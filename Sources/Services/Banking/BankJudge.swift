@@ -44,6 +44,7 @@ public struct BankJudge: HistoryJudge {
     private var expectsSecondTries = false
     /// Whether the servers may have other users.
     private var isShared = false
+    private var leastAuditedTotal = Int64.max
 
     public init(options: WorkloadOptions, promise: TransactionPromise) {
         self.promise = promise
@@ -110,6 +111,7 @@ public struct BankJudge: HistoryJudge {
             audit.user = UInt32(exactly: user)
             audits.append(audit)
             halfDone.audit(total)
+            leastAuditedTotal = min(leastAuditedTotal, total)
         case (.balances(let first, _), .answered(.values(let values))):
             others += 1
             finalRead = (user, sent, received)
@@ -171,13 +173,16 @@ public struct BankJudge: HistoryJudge {
     }
 
     /// Other users of shared servers may have money in further accounts. Its changes look like wrong audits.
+    ///
+    /// Even if they have none before and after the load, a deposit in between may explain a surplus.
     private func excusingOtherUsers(_ judged: JudgedProperty) -> JudgedProperty {
         guard isShared, judged.verdict.isViolated else { return judged }
         let last = audits.all.last { $0.invokedNanoseconds >= finalRead?.received ?? .max }
-        guard foreignMoney != 0 || last?.total != final.reduce(Int64(0), { $0 &+ ($1 ?? 0) }) else { return judged }
-        let reason =
-            "audits found different totals, but may count other users' money; "
-            + "let audit sum only the accounts 0 to \(accounts - 1)"
+        let hasForeignMoney = foreignMoney != 0 || last?.total != final.reduce(Int64(0), { $0 &+ ($1 ?? 0) })
+        guard hasForeignMoney || leastAuditedTotal >= balances.reduce(0, &+) else { return judged }
+        let advice =
+            hasForeignMoney ? "let audit sum only the accounts 0 to \(accounts - 1)" : "run the bank without --connect"
+        let reason = "audits found different totals, but may count other users' money; \(advice)"
         return JudgedProperty(property: judged.property, verdict: .unknown(reason: reason), basis: judged.basis)
     }
 
@@ -254,6 +259,9 @@ public struct BankJudge: HistoryJudge {
             }
         }
         let ofOverdrafts = funds.verdict(final: self.final, late: refusals.secondTries.overdraft)
+        if isShared, atomicVerdict.isViolated {
+            atomicVerdict = atomicVerdict.adding("this assumes that nobody else uses the accounts 0 to \(accounts - 1)")
+        }
         let ofFunds = isReady ? [ofOverdrafts, refusals.verdict].compactMap { $0 } : []
         let atomicity = JudgedProperty(
             property: promise.atomicity.rawValue, verdict: atomicVerdict,

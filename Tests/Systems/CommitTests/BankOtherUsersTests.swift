@@ -8,7 +8,10 @@ import Workload
 struct BankOtherUsersTests {
     @Test(
         "a changed total is a violation only if it can't be money in further accounts",
-        arguments: [([Int64(0), 10, 0], "violated"), ([0, 10, 10], "unknown"), ([500, 510, 500], "unknown")],
+        arguments: [
+            ([Int64(0), -10, 0], "violated"), ([0, 10, 0], "unknown"), ([0, 10, 10], "unknown"),
+            ([500, 510, 500], "unknown"),
+        ],
         [false, true])
     func totals(example: (surpluses: [Int64], verdict: String), isShared: Bool) throws {
         var options = WorkloadOptions(mix: try OperationMix(parsing: "transfer"), keyCount: 2)
