@@ -31,7 +31,8 @@ public struct BankJudge: HistoryJudge {
     /// The partial transfers that audits have seen, if the isolation level allows them.
     private var halfDone: HalfDoneTransfers
     private var funds: FundsEvidence
-    /// It has checked the first `settledTransfers` of ``transfers``, and all that were dropped.
+    /// The next two have checked the first `settledTransfers` of ``transfers``, and all that were dropped.
+    private var ceilings: BalanceCeilings
     private var refusals: RefusalEvidence
     private var settledTransfers = 0
     /// The evidence from the audits that were settled, of which ``audits`` still holds the first `settledAudits`.
@@ -56,6 +57,7 @@ public struct BankJudge: HistoryJudge {
         let total = Int64(accounts) * BankSource.openingBalance
         halfDone = HalfDoneTransfers(total: total)
         funds = FundsEvidence(opening: balances)
+        ceilings = BalanceCeilings(opening: balances, promise: promise)
         refusals = RefusalEvidence(opening: balances, promise: promise, salt: salt)
         isolation = IsolationEvidence(total: total)
         hasTransfers = [BankOperationKind.transfer, .local, .payout].contains { options.mix.kinds.contains($0.name) }
@@ -143,6 +145,7 @@ public struct BankJudge: HistoryJudge {
         let total = balances.reduce(0, &+)
         halfDone = HalfDoneTransfers(total: total)
         funds = FundsEvidence(opening: balances)
+        ceilings = BalanceCeilings(opening: balances, promise: promise)
         refusals = RefusalEvidence(opening: balances, promise: promise, salt: salt)
         isolation = IsolationEvidence(total: total)
     }
@@ -203,6 +206,7 @@ public struct BankJudge: HistoryJudge {
             isolation.add(history.audits.dropFirst(settledAudits), among: history.transfers)
         }
         refusals.check(among: history.transfers.dropFirst(settledTransfers))
+        ceilings.check(among: history.transfers.dropFirst(settledTransfers))
         // Keep one transfer and one audit, so that the history doesn't look empty.
         let witness = history.transfers.lastIndex { $0.outcome == .committed }
         var kept: [TransferRecord] = []
@@ -258,7 +262,11 @@ public struct BankJudge: HistoryJudge {
                 atomicVerdict = .violated(wrong)
             }
         }
-        let ofOverdrafts = funds.verdict(final: self.final, late: refusals.secondTries.overdraft)
+        var ceilings = ceilings
+        ceilings.check(among: atomic.transfers.dropFirst(settledTransfers))
+        // The ceilings rest on true answers.
+        let covered = atomicVerdict.isCorrect ? ceilings.overdraft : nil
+        let ofOverdrafts = funds.verdict(final: self.final, unseen: refusals.secondTries.overdraft ?? covered)
         if isShared, atomicVerdict.isViolated {
             atomicVerdict = atomicVerdict.adding("this assumes that nobody else uses the accounts 0 to \(accounts - 1)")
         }

@@ -3,8 +3,7 @@ import Verification
 
 /// Checks that a bank refuses transfers that the payer can't afford.
 ///
-/// Clients don't know an account's balance while others use it. So only two things show a missing check: a committed
-/// transfer of more money than the bank has, and a final balance below zero.
+/// It looks for a committed transfer of more money than the bank has, and for a final balance below zero.
 struct FundsEvidence: Sendable {
     /// The sum of all balances above zero.
     private let total: Int64
@@ -34,8 +33,8 @@ struct FundsEvidence: Sendable {
 
     /// The verdict on `no-overdraft`; nil if the run hasn't tested it.
     ///
-    /// - Parameter late: an overdraft by the ``SecondTries``.
-    func verdict(final: [Int64?], late: Counterexample?) -> JudgedProperty? {
+    /// - Parameter unseen: an overdraft that only the ``SecondTries`` or the ``BalanceCeilings`` show.
+    func verdict(final: [Int64?], unseen: Counterexample?) -> JudgedProperty? {
         let overdrawn = final.indices.filter { final[$0] ?? 0 < debts[$0, default: 0] }
         let verdict: Verdict
         if let transfer = firstPaid {
@@ -44,8 +43,8 @@ struct FundsEvidence: Sendable {
             verdict = .violated(Counterexample(summary: summary, events: [transfer.event.asOffender]))
         } else if let account = overdrawn.first {
             verdict = .violated(Counterexample(summary: "overdraft: account \(account) ends at \(final[account] ?? 0)"))
-        } else if let late {
-            verdict = .violated(late)
+        } else if let unseen {
+            verdict = .violated(unseen)
         } else if let account = debts.keys.min() {
             verdict = .unknown(reason: "account \(account) was below zero before the load")
         } else if refused > 0, hasCommitted {

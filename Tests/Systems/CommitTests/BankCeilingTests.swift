@@ -1,0 +1,48 @@
+import ProtocolKit
+import Testing
+import Workload
+
+@testable import Banking
+
+@Suite("An overdraft that later money covers")
+struct BankCeilingTests {
+    /// Account 0 pays all that it has, and 100 more from the time 20 to 30. It gets 100 at the time 50.
+    private func isViolated(
+        credit: Completion<BankResult>, sent: UInt64, isIsolated: Bool = true, settles: Bool = false
+    ) throws -> Bool {
+        var judge = BankJudge(
+            options: WorkloadOptions(mix: try OperationMix(parsing: "transfer"), keyCount: 2),
+            promise: TransactionPromise(atomicity: .atomic, isolation: isIsolated ? .snapshot : .readUncommitted))
+        func record(_ operation: BankOperation, _ end: Completion<BankResult>, at time: UInt64) {
+            judge.record(client: 0, user: 0, note: operation, completion: end, sent: time, received: time + 10)
+        }
+        func pay(from: UInt32, _ end: Completion<BankResult> = .answered(.committed), at time: UInt64) {
+            record(.transfer(id: UInt64(judge.count), from: from, to: 1 - from, amount: 100), end, at: time)
+        }
+        record(.open(first: 0, count: 2, balance: 1_000), .answered(.committed), at: 0)
+        for _ in 0..<10 { pay(from: 0, at: 10) }
+        if settles { judge.settle(budgetNanoseconds: .seconds(60)) }
+        pay(from: 0, at: 20)
+        pay(from: 1, credit, at: sent)
+        pay(from: 1, at: 50)
+        if settles { judge.settle(budgetNanoseconds: .seconds(60)) }
+        let left: Int64 = if case .answered(.aborted) = credit { 0 } else { 100 }
+        record(.balances(first: 0, count: 2), .answered(.values([left, 2_000 - left])), at: 70)
+        let verdicts = judge.verdicts(budgetNanoseconds: .seconds(60))
+        #expect(verdicts[0].verdict == .correct)
+        return verdicts.contains { $0.property == "no-overdraft" && $0.verdict.isViolated }
+    }
+
+    @Test("only money that was sent before a payment ended can cover it", arguments: [UInt64(30), 31], [false, true])
+    func timing(sent: UInt64, settles: Bool) throws {
+        for credit: Completion<BankResult> in [.answered(.committed), .indeterminate(.timedOut)] {
+            #expect(try isViolated(credit: credit, sent: sent, settles: settles) == (sent == 31))
+        }
+    }
+
+    @Test("the money of an aborted transfer covers it only without isolation", arguments: [false, true])
+    func abortedCredit(isIsolated: Bool) throws {
+        let found = try isViolated(credit: .answered(.aborted(.lockConflict)), sent: 20, isIsolated: isIsolated)
+        #expect(found == isIsolated)
+    }
+}
