@@ -501,11 +501,9 @@ let package = Package(
             name: "CommandTests",
             dependencies: [
                 "Analysis", "Builds", "ByteCoding", "Consensus", "CoordbenchCommand", "Deployments", "Gates", "Harness",
-                "InputFiles",
-                "Isolation", "KeyValue", "Ledgers", "LoadGeneration", "LoopbackRuntime", "Measurement", "Placement",
-                "ProtocolKit", "RESP", "Records", "Reporting", "Simulation", "Statistics", "Systems", "Tier", "Torture",
-                "UserText",
-                "Verification", "Workload", .product(name: "Yams", package: "Yams"),
+                "InputFiles", "Isolation", "KeyValue", "Ledgers", "LoadGeneration", "LoopbackRuntime", "Measurement",
+                "Placement", "ProtocolKit", "RESP", "Records", "Reporting", "Simulation", "Statistics", "Systems",
+                "Tier", "Torture", "UserText", "Verification", "Workload", .product(name: "Yams", package: "Yams"),
             ], path: "Tests/Tools/CommandTests",
             exclude: [
                 "first_screen.py", "Lies/products", "OwnSystems/replicas.py", "OwnSystems/store.py",
