@@ -143,6 +143,16 @@ struct BankDrainTests {
         #expect(found == ["no-overdraft violated"])
     }
 
+    @Test("a race reaches two workers of a bank that picks them by id", arguments: UInt64(2)...8, [UInt64(0), 32])
+    func workers(count: UInt64, shift: UInt64) throws {
+        var workers: Set<UInt64> = []
+        _ = try objections {
+            if $0.purpose == .race, $0.from == 0 { workers.insert(($0.id >> shift) % count) }
+            return $0.settle(in: &$1)
+        }
+        #expect(workers.count > 1)
+    }
+
     @Test("a check that is cut short pays the money back, and is no pass", arguments: 0..<16)
     func cutShort(lastWave: Int) throws {
         var left = [Int64](repeating: 1_000, count: 5)
