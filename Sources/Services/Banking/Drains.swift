@@ -8,6 +8,7 @@ import Verification
 ///
 /// A turn begins with a *race*: several payments at once, each of more than half of the balance. The load has such races
 /// too, but later money hides their overdrafts. They go to both neighbours, because a bank may lock only the payee.
+/// One account races until it is nearly empty, because small payments may take another path.
 struct Drains: Sendable {
     /// A turn needs at most this many answered races.
     private static let mostRaces = 16
@@ -74,6 +75,8 @@ struct Drains: Sendable {
     func open(balance: (UInt32) -> Int64) -> [SecondTry] {
         let blindOverdrafts = blindOverdrafts
         var donors = (0..<accounts).filter { balance($0) > 0 }
+        let turns = turns
+        let longestTurn = turns.dropFirst(2).first ?? turns.first
         return turns.compactMap { turn in
             guard !ended.contains(turn), !isTooRich(turn, balance) else { return nil }
             let from = account(withTurn: turn)
@@ -87,7 +90,9 @@ struct Drains: Sendable {
             // A race would empty an account that has less than 3.
             let dueRaces = money < 3 ? 1 : min(blindOverdrafts, Self.mostRaces)
             let own = races[turn] ?? Races()
-            if !own.areConclusive, own.answered < dueRaces, money <= piece.largest {
+            let lacksEvidence = !own.areConclusive && own.answered < dueRaces
+            let goesOn = turn == longestTurn && money >= 3 && own.aborted < dueRaces
+            if lacksEvidence || goesOn, money <= piece.largest {
                 let other = 2 * from &- to
                 return SecondTry(
                     key: .init(.race, turn), from: from, to: to, amount: money / 2 + 1,

@@ -19,6 +19,8 @@ struct Races: Sendable {
     /// The races in which a payment committed, or all were aborted.
     var answered: Int { byWave.values.count { $0.committed > 0 || $0.aborted == Self.payments } }
 
+    var aborted: Int { byWave.values.count { $0.aborted == Self.payments } }
+
     var areConclusive: Bool { byWave.values.contains { $0.committed > 0 && $0.hasRefusal } }
 
     mutating func record(_ payment: TransferRecord, abortedFor reason: AbortReason?) {

@@ -153,6 +153,14 @@ struct BankDrainTests {
         #expect(workers.count > 1)
     }
 
+    @Test("a double spend of only small amounts is a violation", arguments: [Int64(3), 20, 100])
+    func smallDoubleSpend(limit: Int64) throws {
+        let found = try objections {
+            $0.settle(in: &$1, credit: $0.amount <= limit ? $0.unlockedBalance - $1[$0.from] : 0)
+        }
+        #expect(found == ["no-overdraft violated"])
+    }
+
     @Test("a check that is cut short pays the money back, and is no pass", arguments: 0..<16)
     func cutShort(lastWave: Int) throws {
         var left = [Int64](repeating: 1_000, count: 5)
