@@ -4,6 +4,9 @@ import Verification
 ///
 /// An account has at most its opening balance and all that was sent to it so far, less its confirmed payments.
 struct BalanceCeilings: Sendable {
+    /// How long a payee may spend the money of a transfer that aborts.
+    enum AbortedMoney { case never, untilAnswer, always }
+
     private struct Change {
         let time: UInt64
         let amount: Int64
@@ -12,14 +15,15 @@ struct BalanceCeilings: Sendable {
     }
 
     private var ceilings: [Int64]
-    /// Without isolation, a payee may spend the money of a transfer that aborts. No promise says when it is taken back.
-    private let countsAborted: Bool
+    private let abortedMoney: AbortedMoney
     private(set) var overdraft: Counterexample?
 
-    init(opening: [Int64], promise: TransactionPromise) {
+    var overdrawnAccount: Int? { ceilings.firstIndex { $0 < 0 } }
+
+    init(opening: [Int64], abortedMoney: AbortedMoney) {
         // A debt from before the load isn't the load's overdraft.
         ceilings = opening.map { max(0, $0) }
-        countsAborted = !promise.isolation.hidesHalfDone
+        self.abortedMoney = abortedMoney
     }
 
     /// - Parameter transfers: all since the last check. No operation is in flight.
@@ -45,11 +49,13 @@ struct BalanceCeilings: Sendable {
     private func changes(by transfers: ArraySlice<TransferRecord>) -> [Int: [Change]] {
         var changes: [Int: [Change]] = [:]
         for (place, transfer) in zip(transfers.indices, transfers) where transfer.lastAccount < ceilings.count {
-            let mayCredit = transfer.outcome != .aborted || countsAborted
+            let mayCredit = transfer.outcome != .aborted || abortedMoney != .never
             transfer.forEachChange { account, amount in
                 guard amount < 0 ? transfer.outcome == .committed : mayCredit else { return }
                 let time = amount < 0 ? transfer.returnedNanoseconds : transfer.invokedNanoseconds
                 changes[account, default: []].append(Change(time: time, amount: amount, place: place))
+                guard transfer.outcome == .aborted, abortedMoney == .untilAnswer else { return }
+                changes[account]?.append(Change(time: transfer.returnedNanoseconds, amount: -amount, place: place))
             }
         }
         return changes

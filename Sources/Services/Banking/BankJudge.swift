@@ -30,9 +30,8 @@ public struct BankJudge: HistoryJudge {
     private var others = 0
     /// The partial transfers that audits have seen, if the isolation level allows them.
     private var halfDone: HalfDoneTransfers
-    private var funds: FundsEvidence
     /// The next two have checked the first `settledTransfers` of ``transfers``, and all that were dropped.
-    private var ceilings: BalanceCeilings
+    private var funds: FundsEvidence
     private var refusals: RefusalEvidence
     private var settledTransfers = 0
     /// The evidence from the audits that were settled, of which ``audits`` still holds the first `settledAudits`.
@@ -56,8 +55,7 @@ public struct BankJudge: HistoryJudge {
         (unread, foreignMoney) = options.keyPrefix == nil ? (0, 0) : (accounts, nil)
         let total = Int64(accounts) * BankSource.openingBalance
         halfDone = HalfDoneTransfers(total: total)
-        funds = FundsEvidence(opening: balances)
-        ceilings = BalanceCeilings(opening: balances, promise: promise)
+        funds = FundsEvidence(opening: balances, promise: promise)
         refusals = RefusalEvidence(opening: balances, promise: promise, salt: salt)
         isolation = IsolationEvidence(total: total)
         hasTransfers = [BankOperationKind.transfer, .local, .payout].contains { options.mix.kinds.contains($0.name) }
@@ -144,8 +142,7 @@ public struct BankJudge: HistoryJudge {
         guard unread == 0 else { return }
         let total = balances.reduce(0, &+)
         halfDone = HalfDoneTransfers(total: total)
-        funds = FundsEvidence(opening: balances)
-        ceilings = BalanceCeilings(opening: balances, promise: promise)
+        funds = FundsEvidence(opening: balances, promise: promise)
         refusals = RefusalEvidence(opening: balances, promise: promise, salt: salt)
         isolation = IsolationEvidence(total: total)
     }
@@ -206,7 +203,7 @@ public struct BankJudge: HistoryJudge {
             isolation.add(history.audits.dropFirst(settledAudits), among: history.transfers)
         }
         refusals.check(among: history.transfers.dropFirst(settledTransfers))
-        ceilings.check(among: history.transfers.dropFirst(settledTransfers))
+        funds.check(among: history.transfers.dropFirst(settledTransfers), isDoubting: expectsSecondTries)
         // Keep one transfer and one audit, so that the history doesn't look empty.
         let witness = history.transfers.lastIndex { $0.outcome == .committed }
         var kept: [TransferRecord] = []
@@ -262,11 +259,10 @@ public struct BankJudge: HistoryJudge {
                 atomicVerdict = .violated(wrong)
             }
         }
-        var ceilings = ceilings
-        ceilings.check(among: atomic.transfers.dropFirst(settledTransfers))
-        // The ceilings rest on true answers.
-        let covered = atomicVerdict.isCorrect ? ceilings.overdraft : nil
-        let ofOverdrafts = funds.verdict(final: self.final, unseen: refusals.secondTries.overdraft ?? covered)
+        var funds = funds
+        funds.check(among: atomic.transfers.dropFirst(settledTransfers), isDoubting: expectsSecondTries)
+        let ofOverdrafts = funds.verdict(
+            final: self.final, late: refusals.secondTries.overdraft, trustsAnswers: atomicVerdict.isCorrect)
         if isShared, atomicVerdict.isViolated {
             atomicVerdict = atomicVerdict.adding("this assumes that nobody else uses the accounts 0 to \(accounts - 1)")
         }

@@ -3,7 +3,8 @@ import Verification
 
 /// Checks that a bank refuses transfers that the payer can't afford.
 ///
-/// It looks for a committed transfer of more money than the bank has, and for a final balance below zero.
+/// It looks for a committed transfer of more money than the bank has, for a final balance below zero, and at the
+/// ``BalanceCeilings``.
 struct FundsEvidence: Sendable {
     /// The sum of all balances above zero.
     private let total: Int64
@@ -16,8 +17,14 @@ struct FundsEvidence: Sendable {
     private var firstPaid: TransferRecord?
     /// The accounts that were below zero before the load.
     private let debts: [Int: Int64]
+    private var ceilings: BalanceCeilings
+    /// A saga may credit the payee first, and wait until it can take that back. So these only raise a doubt.
+    private var doubtingCeilings: BalanceCeilings?
 
-    init(opening: [Int64]) {
+    init(opening: [Int64], promise: TransactionPromise) {
+        let compensates = promise.atomicity == .compensated
+        ceilings = BalanceCeilings(opening: opening, abortedMoney: compensates ? .always : .never)
+        doubtingCeilings = compensates ? BalanceCeilings(opening: opening, abortedMoney: .untilAnswer) : nil
         total = opening.reduce(0) { $0 &+ max(0, $1) }
         debts = Dictionary(uniqueKeysWithValues: zip(0..., opening).filter { $0.1 < 0 })
     }
@@ -31,10 +38,18 @@ struct FundsEvidence: Sendable {
         firstPaid = firstPaid ?? transfer
     }
 
+    /// - Parameter transfers: all since the last check. No operation is in flight.
+    mutating func check(among transfers: ArraySlice<TransferRecord>, isDoubting: Bool) {
+        ceilings.check(among: transfers)
+        if isDoubting { doubtingCeilings?.check(among: transfers) }
+    }
+
     /// The verdict on `no-overdraft`; nil if the run hasn't tested it.
     ///
-    /// - Parameter unseen: an overdraft that only the ``SecondTries`` or the ``BalanceCeilings`` show.
-    func verdict(final: [Int64?], unseen: Counterexample?) -> JudgedProperty? {
+    /// - Parameters:
+    ///   - late: an overdraft by the ``SecondTries``.
+    ///   - trustsAnswers: whether the final balances agree with the answers, on which the ceilings rest.
+    func verdict(final: [Int64?], late: Counterexample?, trustsAnswers: Bool) -> JudgedProperty? {
         let overdrawn = final.indices.filter { final[$0] ?? 0 < debts[$0, default: 0] }
         let verdict: Verdict
         if let transfer = firstPaid {
@@ -43,8 +58,13 @@ struct FundsEvidence: Sendable {
             verdict = .violated(Counterexample(summary: summary, events: [transfer.event.asOffender]))
         } else if let account = overdrawn.first {
             verdict = .violated(Counterexample(summary: "overdraft: account \(account) ends at \(final[account] ?? 0)"))
-        } else if let unseen {
-            verdict = .violated(unseen)
+        } else if let late {
+            verdict = .violated(late)
+        } else if trustsAnswers, let covered = ceilings.overdraft {
+            verdict = .violated(covered)
+        } else if trustsAnswers, let account = doubtingCeilings?.overdrawnAccount {
+            verdict = .unknown(
+                reason: "account \(account) was overdrawn for a while, or spent the money of an aborted transfer")
         } else if let account = debts.keys.min() {
             verdict = .unknown(reason: "account \(account) was below zero before the load")
         } else if refused > 0, hasCommitted {

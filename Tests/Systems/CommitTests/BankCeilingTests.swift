@@ -7,12 +7,14 @@ import Workload
 @Suite("An overdraft that later money covers")
 struct BankCeilingTests {
     /// Account 0 pays all that it has, and 100 more from the time 20 to 30. It gets 100 at the time 50.
-    private func isViolated(
-        credit: Completion<BankResult>, sent: UInt64, isIsolated: Bool = true, settles: Bool = false
-    ) throws -> Bool {
+    private func verdict(
+        credit: Completion<BankResult>, sent: UInt64, atomicity: TransactionPromise.Atomicity = .atomic,
+        settles: Bool = false
+    ) throws -> String? {
         var judge = BankJudge(
             options: WorkloadOptions(mix: try OperationMix(parsing: "transfer"), keyCount: 2),
-            promise: TransactionPromise(atomicity: .atomic, isolation: isIsolated ? .snapshot : .readUncommitted))
+            promise: TransactionPromise(atomicity: atomicity, isolation: .readUncommitted))
+        judge.expectSecondTries(onSharedServers: false)
         func record(_ operation: BankOperation, _ end: Completion<BankResult>, at time: UInt64) {
             judge.record(client: 0, user: 0, note: operation, completion: end, sent: time, received: time + 10)
         }
@@ -30,19 +32,20 @@ struct BankCeilingTests {
         record(.balances(first: 0, count: 2), .answered(.values([left, 2_000 - left])), at: 70)
         let verdicts = judge.verdicts(budgetNanoseconds: .seconds(60))
         #expect(verdicts[0].verdict == .correct)
-        return verdicts.contains { $0.property == "no-overdraft" && $0.verdict.isViolated }
+        return verdicts.first { $0.property == "no-overdraft" }?.verdict.word
     }
 
     @Test("only money that was sent before a payment ended can cover it", arguments: [UInt64(30), 31], [false, true])
     func timing(sent: UInt64, settles: Bool) throws {
         for credit: Completion<BankResult> in [.answered(.committed), .indeterminate(.timedOut)] {
-            #expect(try isViolated(credit: credit, sent: sent, settles: settles) == (sent == 31))
+            #expect(try verdict(credit: credit, sent: sent, settles: settles) == (sent == 31 ? "violated" : nil))
         }
     }
 
-    @Test("the money of an aborted transfer covers it only without isolation", arguments: [false, true])
-    func abortedCredit(isIsolated: Bool) throws {
-        let found = try isViolated(credit: .answered(.aborted(.lockConflict)), sent: 20, isIsolated: isIsolated)
-        #expect(found == isIsolated)
+    @Test("the money of an aborted transfer leaves a doubt only in a saga", arguments: [false, true])
+    func abortedCredit(isSaga: Bool) throws {
+        let found = try verdict(
+            credit: .answered(.aborted(.lockConflict)), sent: 20, atomicity: isSaga ? .compensated : .atomic)
+        #expect(found == (isSaga ? "unknown" : "violated"))
     }
 }
