@@ -81,6 +81,7 @@ public struct BankJudge: HistoryJudge {
                 returnedNanoseconds: outcome == .indeterminate ? .max : received)
             if SecondTry.isAttempt(transfer), refusals.secondTries.haveBegun || !final.contains(nil) {
                 others += 1
+                refusals.secondTries.patience.isShared = isShared
                 return refusals.secondTries.record(transfer, abortedFor: Self.reason(completion))
             }
             if outcome == .committed, BankOperationKind(operation) != .local {
@@ -96,7 +97,7 @@ public struct BankJudge: HistoryJudge {
             refusals.secondTries.record(balances: values.prefix(Int(count)), from: first)
         case (.balances(let first, _), _) where refusals.secondTries.haveBegun:
             others += 1
-            refusals.secondTries.recordFailedRead(from: first)
+            refusals.secondTries.recordFailedRead(from: first, at: received)
         case (.balances(let first, _), .answered(.values(let values))) where unread > 0 && isBeforeLoad:
             others += 1
             takeOpening(values, from: Int(first))
@@ -228,10 +229,12 @@ public struct BankJudge: HistoryJudge {
     /// The verdicts on `atomic` and, if the isolation level hides partial transfers, on `money-conserved`. Those on
     /// `isolated` and `no-overdraft` follow if the run has tested them, and one on `true-refusals` if it objects.
     public func verdicts(budgetNanoseconds: UInt64) -> [JudgedProperty] {
-        let all = verdictsOnHistory(budgetNanoseconds: budgetNanoseconds)
-        guard isShared, let debts = finalFunds.flatMap(refusals.secondTries.debts) else { return all }
+        var all = verdictsOnHistory(budgetNanoseconds: budgetNanoseconds)
+        guard isShared, let finalFunds, let debts = refusals.secondTries.debts(after: finalFunds) else { return all }
+        all[0].basis += "; " + refusals.secondTries.balancesToRestore(after: finalFunds)
+        let remark = "\(debts); report.md has the balances to restore"
         // A report may show any one of the objections alone.
-        return all.map { JudgedProperty(property: $0.property, verdict: $0.verdict.adding(debts), basis: $0.basis) }
+        return all.map { JudgedProperty(property: $0.property, verdict: $0.verdict.adding(remark), basis: $0.basis) }
     }
 
     private func verdictsOnHistory(budgetNanoseconds: UInt64) -> [JudgedProperty] {

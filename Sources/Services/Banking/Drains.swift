@@ -42,6 +42,7 @@ struct Drains: Sendable {
 
     /// - Returns: whether the turn has got further.
     mutating func record(race payment: TransferRecord, abortedFor reason: AbortReason?, inTurn turn: UInt32) -> Bool {
+        if payment.outcome == .committed { piece.note(paid: payment.amount) }
         let before = races[turn]?.answered ?? 0
         races[turn, default: Races()].record(payment, abortedFor: reason)
         return races[turn]?.answered != before
@@ -58,6 +59,11 @@ struct Drains: Sendable {
         guard drain.outcome != .aborted else { return }
         unconfirmed[turn] = drain
         if drain.outcome == .committed { piece.note(paid: drain.amount) }
+    }
+
+    /// An outage may have looked like a limit, so the pieces must be able to grow again.
+    mutating func record(refund: TransferRecord) {
+        if refund.outcome == .committed { piece.note(paid: refund.amount) }
     }
 
     /// Ends the turns of the accounts that have become empty.

@@ -31,22 +31,14 @@ struct SecondTries: Sendable {
 
     /// The refunds may take as many again.
     static let mostWaves = 2_000
-    /// The next three count the waves since the last progress.
-    private static let mostIdleWaves = 64
-    private static let idleWavesBeforePieces = 32
-    /// A wave with an unanswered operation may have taken a whole timeout.
-    private static let mostSlowWaves = 5
+    private static let mostListedBalances = 10_000
 
     var doubted = DoubtedTransfers()
     var drains: Drains
     private(set) var ledger = LateLedger()
     /// By payer.
     private var attempts: [UInt32: [Attempt]] = [:]
-    /// The wave after the last one in which a try got further.
-    private var firstIdleWave = 0
-    private var slowWaves: Set<Int> = []
-    /// How often in a row the balances from this account on weren't answered.
-    private var failedReads: [UInt32: Int] = [:]
+    var patience = Patience()
     private var refunds = Refunds()
     private var isRefunding = false
     private let salt: UInt32
@@ -62,42 +54,42 @@ struct SecondTries: Sendable {
     mutating func record(_ transfer: TransferRecord, abortedFor reason: AbortReason?) {
         let attempt = Attempt(transfer: transfer, reason: reason, key: SecondTry.Key(transfer, salt: salt))
         attempts[transfer.from, default: []].append(attempt)
+        patience.note(time: transfer.invokedNanoseconds, isTrouble: reason != .insufficientFunds)
         ledger.record(transfer)
         refunds.record(transfer, for: attempt.key.purpose)
         switch attempt.key.purpose {
         case .repetition, .funding: break
         case .race:
             let isProgress = drains.record(race: transfer, abortedFor: reason, inTurn: attempt.key.number)
-            if isProgress { noteProgress(inWave: attempt.wave) }
+            if isProgress { patience.noteProgress(inWave: attempt.wave) }
         case .refund:
-            if !isRefunding { noteProgress(inWave: attempt.wave - 1) }
+            if !isRefunding { patience.noteProgress(inWave: attempt.wave - 1) }
             isRefunding = true
+            drains.record(refund: transfer)
         case .overdraft:
             drains.recordOverdraft(inTurn: attempt.key.number, isRefused: reason == .insufficientFunds)
         case .drain: drains.record(drain: transfer, inTurn: attempt.key.number)
         }
         let mayBeRefusal = reason == .insufficientFunds || !drains.namesLackOfFunds
         if attempt.mayHaveTimedOut {
-            slowWaves.insert(attempt.wave)
+            patience.noteSlowWave(attempt.wave)
         } else if transfer.outcome == .committed || (attempt.key.purpose == .overdraft && mayBeRefusal) {
-            noteProgress(inWave: attempt.wave)
-        } else if reason != .insufficientFunds, attempt.wave >= firstIdleWave + Self.idleWavesBeforePieces {
+            patience.noteProgress(inWave: attempt.wave)
+        } else if reason != .insufficientFunds, patience.suspectsLimit(inWave: attempt.wave) {
             drains.payInPieces()
         }
     }
 
-    private mutating func noteProgress(inWave wave: Int) {
-        firstIdleWave = wave + 1
-        slowWaves = []
-    }
-
     mutating func record(balances: ArraySlice<Int64>, from first: UInt32) {
-        failedReads[first] = nil
+        patience.noteRead(from: first, hasFailed: false)
         for (account, balance) in zip(first..., balances) { ledger.record(balance: balance, of: account) }
         if ledger.unread.isEmpty { drains.confirm(by: ledger) }
     }
 
-    mutating func recordFailedRead(from first: UInt32) { failedReads[first, default: 0] += 1 }
+    mutating func recordFailedRead(from first: UInt32, at time: UInt64) {
+        patience.note(time: time, isTrouble: true)
+        patience.noteRead(from: first, hasFailed: true)
+    }
 
     private var allAttempts: [Attempt] { attempts.sorted { $0.key < $1.key }.flatMap { $0.value } }
 
@@ -106,9 +98,7 @@ struct SecondTries: Sendable {
     // MARK: Sending
 
     func operations(inWave wave: Int, after funds: FinalFunds, isEnding: Bool) -> WaveOfTries {
-        guard wave < 2 * Self.mostWaves, failedReads.values.allSatisfy({ $0 < Self.mostSlowWaves }) else {
-            return WaveOfTries()
-        }
+        guard wave < 2 * Self.mostWaves, !patience.givesUpReads else { return WaveOfTries() }
         guard ledger.unread.isEmpty else { return WaveOfTries(reads(among: UInt32(funds.balances.count))) }
         let tries = tries(inWave: wave, after: funds, isEnding: isEnding || wave >= Self.mostWaves)
         let operations = tries.flatMap { $0.operations(inWave: UInt16(wave), salt: salt) }
@@ -117,8 +107,8 @@ struct SecondTries: Sendable {
 
     private func tries(inWave wave: Int, after funds: FinalFunds, isEnding: Bool) -> [SecondTry] {
         guard funds.balances.allSatisfy({ $0 >= 0 }) else { return [] }
-        let isStalled = wave >= firstIdleWave + Self.mostIdleWaves || slowWaves.count >= Self.mostSlowWaves
-        if isRefunding { return isStalled ? [] : nextRefunds(after: funds) }
+        let isStalled = patience.isStalled(inWave: wave)
+        if isRefunding { return isStalled && !patience.awaitsRecovery ? [] : nextRefunds(after: funds) }
         let isViolated = falseRefusal(after: funds) != nil || wrongBalance(after: funds) != nil || ledger.hasOverdraft
         let open = isStalled || isViolated || isEnding ? [] : nextTries(after: funds)
         return open.isEmpty ? nextRefunds(after: funds) : open
@@ -228,6 +218,14 @@ struct SecondTries: Sendable {
         return "not all money was paid back: " + (named + more).joined(separator: ", ")
     }
 
+    /// What a user needs to pay the money back by hand.
+    func balancesToRestore(after funds: FinalFunds) -> String {
+        let changed = ledger.balances.filter { $0.value != funds.balances[Int($0.key)] }.keys
+        let accounts = ledger.unread.union(changed).sorted().prefix(Self.mostListedBalances)
+        let listed = accounts.map { "account \($0) had \(funds.balances[Int($0)])" }
+        return "at the end of the load, " + listed.joined(separator: ", ")
+    }
+
     /// Describes what the bank has failed to show; nil if all tries have succeeded.
     func doubt(after funds: FinalFunds) -> String? {
         // A violation of another property has ended the tries.
@@ -237,7 +235,7 @@ struct SecondTries: Sendable {
             return "account \(account) and its neighbour have \(drains.piece.reach) or more, "
                 + "too much to check with transfers of at most \(drains.piece.largest)"
         }
-        guard failedReads.isEmpty else { return "after the load, further transfers left the balances unreadable" }
+        guard !patience.hasFailedReads else { return "after the load, further transfers left the balances unreadable" }
         if let change = ledger.changeOfTotal(since: funds) {
             return "after the load, further transfers changed the sum of the balances by \(change)"
         }

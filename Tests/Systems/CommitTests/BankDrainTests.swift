@@ -11,6 +11,7 @@ struct BankDrainTests {
     /// The verdicts that aren't `correct`, after a load without a flaw.
     private func objections(
         accounts: Int = 5, opening: [Int64]? = nil, prefix: String = "run", aborts: Int = 0, lastWave: Int = .max,
+        outage: Range<Int> = 0..<0, inspect: ([JudgedProperty]) -> Void = { _ in },
         _ bank: (AskedPayment, inout [Int64]) -> Completion<BankResult>
     ) throws
         -> [String]
@@ -35,8 +36,9 @@ struct BankDrainTests {
             record(.transfer(id: UInt64(accounts + number), from: 0, to: 1, amount: 1), .aborted(.lockConflict))
         }
         record(.balances(first: 0, count: count), .values(final))
-        judge.answerSecondTries(from: final, endingAt: lastWave, bank)
+        judge.answerSecondTries(from: final, endingAt: lastWave, outage: outage, bank)
         let verdicts = judge.verdicts(budgetNanoseconds: .seconds(60))
+        inspect(verdicts)
         return verdicts.filter { !$0.verdict.isCorrect }.map { "\($0.property) \($0.verdict.word)" }
     }
 
@@ -159,6 +161,25 @@ struct BankDrainTests {
             $0.settle(in: &$1, credit: $0.amount <= limit ? $0.unlockedBalance - $1[$0.from] : 0)
         }
         #expect(found == ["no-overdraft violated"])
+    }
+
+    @Test("the money is paid back after an outage", arguments: 0..<40)
+    func outage(start: Int) throws {
+        let opening = [Int64](repeating: 1_000, count: 5)
+        var left = opening
+        _ = try objections(outage: start..<start + 200) { payment, balances in
+            defer { left = balances }
+            return payment.settle(in: &balances)
+        }
+        #expect(left == opening)
+    }
+
+    @Test("a bank that stays down gets a list of the balances to restore")
+    func lastingOutage() throws {
+        var basis = ""
+        let found = try objections(outage: 6..<1_000, inspect: { basis = $0[0].basis }, { $0.settle(in: &$1) })
+        #expect(found == ["true-refusals unknown"])
+        #expect(basis.contains("account 0 had 1000, account 1 had 1000"))
     }
 
     @Test("a check that is cut short pays the money back, and is no pass", arguments: 0..<16)

@@ -25,9 +25,9 @@ struct AskedPayment {
 }
 
 extension BankJudge {
-    /// Answers each wave backwards, so that the judge can't rely on an order.
+    /// Answers each wave backwards, so that the judge can't rely on an order. A wave takes a second.
     mutating func answerSecondTries(
-        from final: [Int64], endingAt lastWave: Int = .max,
+        from final: [Int64], endingAt lastWave: Int = .max, outage: Range<Int> = 0..<0,
         _ bank: (AskedPayment, inout [Int64]) -> Completion<BankResult>
     ) {
         expectSecondTries(onSharedServers: true)
@@ -41,6 +41,7 @@ extension BankJudge {
             for operation in operations.reversed() {
                 var end = Completion<BankResult>.failed(.rejected)
                 switch operation {
+                case _ where outage.contains(wave): break
                 case .transfer(let id, let from, let to, _, let amount):
                     #expect(ids.insert(id).inserted)
                     let seen = (tries.hasRaces ? before : balances)[Int(from)]
@@ -51,7 +52,8 @@ extension BankJudge {
                     end = .answered(.values(Array(balances[Int(first)..<Int(first + count)])))
                 default: Issue.record("\(operation) is no second try")
                 }
-                record(client: 0, user: 0, note: operation, completion: end, sent: .seconds(6), received: .seconds(7))
+                let time = UInt64.seconds(6 + UInt64(wave))
+                record(client: 0, user: 0, note: operation, completion: end, sent: time, received: time + .seconds(1))
             }
         }
     }

@@ -24,7 +24,8 @@ extension LoadSession {
         guard count > 0 else { return awaitConvergence() }
         let usualDepth = wave < 20 || isUndoingTries ? plan.clients : 1
         let depth = service.scriptHasRaces ? max(4, plan.clients) : usualDepth
-        let pause = UInt64.milliseconds(isUndoingTries ? 5 : 5 * UInt64(min(wave, 20)))
+        // Short pauses would use up the waves during an outage.
+        let pause = UInt64.milliseconds(isUndoingTries && wave < 500 ? 5 : 5 * UInt64(min(wave, 20)))
         scripts.run(count: count, mustSucceed: false, depth: depth) { [unowned self] _ in
             scripts.forgetFailures()
             loop.alarms.set(at: MonotonicClock.now() + pause) { [unowned self] _ in
