@@ -251,6 +251,9 @@ public struct BankJudge: HistoryJudge {
         let budget = Duration.nanoseconds(Int64(clamping: budgetNanoseconds))
         var atomicVerdict =
             isParked ? parked : isReady ? AtomicityChecker.check(atomic, deadline: start + budget / 2) : unopened
+        if atomicVerdict.isUnknown, isReady, !isParked, final.count < accounts {
+            atomicVerdict = .unknown(reason: "the final balances weren't read; a transfer may still be unfinished")
+        }
         if atomicVerdict.isUnknown, !hasTransfers {
             atomicVerdict = .unknown(reason: "the load has no transfer that can commit; add transfer to --mix")
         }

@@ -41,6 +41,8 @@ struct SecondTries: Sendable {
     var patience = Patience()
     private var refunds = Refunds()
     private var isRefunding = false
+    /// Whether the refunds began while the tries still got further.
+    private var refundsBeganEarly = false
     private let salt: UInt32
 
     init(accounts: Int, salt: UInt32) {
@@ -63,7 +65,10 @@ struct SecondTries: Sendable {
             let isProgress = drains.record(race: transfer, abortedFor: reason, inTurn: attempt.key.number)
             if isProgress { patience.noteProgress(inWave: attempt.wave) }
         case .refund:
-            if !isRefunding { patience.noteProgress(inWave: attempt.wave - 1) }
+            if !isRefunding {
+                refundsBeganEarly = !patience.isStalled(inWave: attempt.wave)
+                patience.noteProgress(inWave: attempt.wave - 1)
+            }
             isRefunding = true
             drains.record(refund: transfer)
         case .overdraft:
@@ -242,7 +247,7 @@ struct SecondTries: Sendable {
         let open = (nextTries(after: funds) + nextRefunds(after: funds)).map { attempts(at: $0) }
         if open.isEmpty, ledger.unread.isEmpty { return passingRefusal }
         guard let own = open.max(by: { $0.count < $1.count }), let last = own.last, own.count > 1,
-            last.transfer.outcome != .committed
+            last.transfer.outcome != .committed, last.key.purpose == .refund || !refundsBeganEarly
         else {
             return "the trial ended before each account had paid and received money after the load"
         }

@@ -1,5 +1,6 @@
 import ProtocolKit
 import Testing
+import Verification
 import Workload
 
 @testable import Banking
@@ -180,6 +181,14 @@ struct BankDrainTests {
         let found = try objections(outage: 6..<1_000, inspect: { basis = $0[0].basis }, { $0.settle(in: &$1) })
         #expect(found == ["true-refusals unknown"])
         #expect(basis.contains("account 0 had 1000, account 1 had 1000"))
+    }
+
+    @Test("an interruption isn't blamed on the bank")
+    func interruption() throws {
+        var last: Verdict?
+        _ = try objections(lastWave: 4, inspect: { last = $0.last?.verdict }, { $0.settle(in: &$1) })
+        #expect(
+            last == .unknown(reason: "the trial ended before each account had paid and received money after the load"))
     }
 
     @Test("a check that is cut short pays the money back, and is no pass", arguments: 0..<16)
