@@ -204,7 +204,7 @@ public struct BankJudge: HistoryJudge {
             isolation.add(history.audits.dropFirst(settledAudits), among: history.transfers)
         }
         refusals.check(among: history.transfers.dropFirst(settledTransfers))
-        funds.check(among: history.transfers.dropFirst(settledTransfers), isDoubting: expectsSecondTries)
+        funds.check(among: history.transfers.dropFirst(settledTransfers))
         // Keep one transfer and one audit, so that the history doesn't look empty.
         let witness = history.transfers.lastIndex { $0.outcome == .committed }
         var kept: [TransferRecord] = []
@@ -266,7 +266,7 @@ public struct BankJudge: HistoryJudge {
             }
         }
         var funds = funds
-        funds.check(among: atomic.transfers.dropFirst(settledTransfers), isDoubting: expectsSecondTries)
+        funds.check(among: atomic.transfers.dropFirst(settledTransfers))
         let ofOverdrafts = funds.verdict(
             final: self.final, late: refusals.secondTries.overdraft, trustsAnswers: atomicVerdict.isCorrect)
         if isShared, atomicVerdict.isViolated {

@@ -39,9 +39,9 @@ struct FundsEvidence: Sendable {
     }
 
     /// - Parameter transfers: all since the last check. No operation is in flight.
-    mutating func check(among transfers: ArraySlice<TransferRecord>, isDoubting: Bool) {
+    mutating func check(among transfers: ArraySlice<TransferRecord>) {
         ceilings.check(among: transfers)
-        if isDoubting { doubtingCeilings?.check(among: transfers) }
+        doubtingCeilings?.check(among: transfers)
     }
 
     /// The verdict on `no-overdraft`; nil if the run hasn't tested it.

@@ -14,7 +14,6 @@ struct BankCeilingTests {
         var judge = BankJudge(
             options: WorkloadOptions(mix: try OperationMix(parsing: "transfer"), keyCount: 2),
             promise: TransactionPromise(atomicity: atomicity, isolation: .readUncommitted))
-        judge.expectSecondTries(onSharedServers: false)
         func record(_ operation: BankOperation, _ end: Completion<BankResult>, at time: UInt64) {
             judge.record(client: 0, user: 0, note: operation, completion: end, sent: time, received: time + 10)
         }

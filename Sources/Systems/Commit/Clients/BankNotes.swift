@@ -14,7 +14,8 @@ extension SystemNotes {
             "`atomic` holds if the final balances show all of each committed transfer, and no part of an aborted one.",
             """
             `no-overdraft` holds if no `overdraft` commits, no account ends below zero, and none has paid more than \
-            it can have had by then. Under `compensated`, that includes the money of aborted transfers.
+            it can have had by then. Under `compensated`, it is `unknown` if only an aborted transfer's money \
+            covers a payment.
             """,
             """
             `no-overdraft` is left out unless it is violated, or an `overdraft` was refused for lack of funds and a \
