@@ -313,7 +313,10 @@ extension BankJudge: DoubtingJudge {
     }
 
     package func secondTries(inWave wave: Int, isEnding: Bool) -> WaveOfTries {
-        finalFunds.map { refusals.secondTries.operations(inWave: wave, after: $0, isEnding: isEnding) } ?? WaveOfTries()
+        guard let finalFunds else { return WaveOfTries() }
+        var tries = refusals.secondTries.operations(inWave: wave, after: finalFunds, isEnding: isEnding)
+        tries.idleWaves = refusals.secondTries.patience.idleWaves(before: wave)
+        return tries
     }
 }
 

@@ -46,9 +46,11 @@ struct Patience: Sendable {
 
     var awaitsRecovery: Bool { isShared && hasTrouble && now - (lastProgress ?? now) < Self.longestOutage }
 
+    func idleWaves(before wave: Int) -> Int { max(0, wave - firstIdleWave) }
+
     func isStalled(inWave wave: Int) -> Bool {
-        wave >= firstIdleWave + Self.mostIdleWaves || slowWaves.count >= Self.mostSlowWaves
+        idleWaves(before: wave) >= Self.mostIdleWaves || slowWaves.count >= Self.mostSlowWaves
     }
 
-    func suspectsLimit(inWave wave: Int) -> Bool { wave >= firstIdleWave + Self.idleWavesBeforePieces }
+    func suspectsLimit(inWave wave: Int) -> Bool { idleWaves(before: wave) >= Self.idleWavesBeforePieces }
 }

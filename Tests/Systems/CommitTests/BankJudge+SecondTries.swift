@@ -38,6 +38,7 @@ extension BankJudge {
             let tries = secondTries(inWave: wave, isEnding: wave >= lastWave)
             let operations = tries.operations.compactMap { $0 as? BankOperation }
             if operations.isEmpty { return }
+            if outage.contains(wave) { #expect(tries.idleWaves >= min(wave - outage.lowerBound, 1)) }
             for operation in operations.reversed() {
                 var end = Completion<BankResult>.failed(.rejected)
                 switch operation {

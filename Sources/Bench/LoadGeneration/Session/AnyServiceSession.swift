@@ -9,8 +9,7 @@ protocol AnyServiceSession: AnyObject {
     func prepare(_ part: ScriptRunner.Part) -> Int
     /// The client of a script's first operation. The following clients send the others.
     var firstScriptClient: Int { get set }
-    /// See ``WaveOfTries/hasRaces``.
-    var scriptHasRaces: Bool { get }
+    var latestTries: WaveOfTries { get }
     func sendScripted(_ place: Int, _ id: OperationID, at now: UInt64)
     /// Nil unless this generator puts a lock service's promise at stake in faults.
     func makeLockVisits() -> LockVisits?

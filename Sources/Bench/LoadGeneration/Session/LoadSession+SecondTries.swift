@@ -14,7 +14,7 @@ extension LoadSession {
         scripts.dropUnsent()
     }
 
-    /// The judge decides what their failures mean. Later waves go one at a time and pause longer, so conflicts pass.
+    /// The judge decides what their failures mean. Later waves go one at a time, so conflicts pass.
     func sendSecondTries(wave: Int) {
         guard phase == .epilogue, sendsSecondTries, !scripts.lacksAnswers, !isInterrupted || hasTriesToUndo else {
             return awaitConvergence()
@@ -23,9 +23,9 @@ extension LoadSession {
         hasTriesToUndo = count > 0 && plan.subject.sharesServers
         guard count > 0 else { return awaitConvergence() }
         let usualDepth = wave < 20 || isUndoingTries ? plan.clients : 1
-        let depth = service.scriptHasRaces ? max(4, plan.clients) : usualDepth
+        let depth = service.latestTries.hasRaces ? max(4, plan.clients) : usualDepth
         // Short pauses would use up the waves during an outage.
-        let pause = UInt64.milliseconds(isUndoingTries && wave < 500 ? 5 : 5 * UInt64(min(wave, 20)))
+        let pause = UInt64.milliseconds(5 * UInt64(min(service.latestTries.idleWaves, 20)))
         scripts.run(count: count, mustSucceed: false, depth: depth) { [unowned self] _ in
             scripts.forgetFailures()
             loop.alarms.set(at: MonotonicClock.now() + pause) { [unowned self] _ in

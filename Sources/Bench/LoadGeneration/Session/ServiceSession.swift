@@ -63,7 +63,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     private var scripted: [Operation] = []
     private var part = ScriptRunner.Part.prologue
     var firstScriptClient = 0
-    private(set) var scriptHasRaces = false
+    private(set) var latestTries = WaveOfTries()
     private let promise: any ServicePromise
     /// Nil unless this generator puts the promise at stake in faults.
     private var side: SideRequests<ProvidedService>?
@@ -281,8 +281,8 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         let tries = judged.lock.withLock {
             (judged.judge as? any DoubtingJudge)?.secondTries(inWave: wave, isEnding: isEnding)
         }
-        scriptHasRaces = tries?.hasRaces ?? false
-        return tries?.operations.compactMap { $0 as? Operation } ?? []
+        latestTries = tries ?? WaveOfTries()
+        return latestTries.operations.compactMap { $0 as? Operation }
     }
 
     func makeLockVisits() -> LockVisits? { side?.makeLockVisits() }

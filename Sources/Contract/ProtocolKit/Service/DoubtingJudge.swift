@@ -16,6 +16,8 @@ package struct WaveOfTries {
     package let operations: [any Sendable]
     /// Whether neighbours in the list must be under way at the same time.
     package let hasRaces: Bool
+    /// The waves since one got further.
+    package var idleWaves = 0
 
     package init(_ operations: [any Sendable] = [], hasRaces: Bool = false) {
         self.operations = operations
