@@ -41,9 +41,8 @@ public struct BankJudge: HistoryJudge {
     private let hasTransfers: Bool
     /// Whether accounts couldn't be read because of a parked transaction.
     private var isParked = false
-    private var expectsSecondTries = false
-    /// Whether the servers may have other users.
-    private var isShared = false
+    /// Nil unless the history needs second tries.
+    private var scope: ScopeOfTries?
     private var leastAuditedTotal = Int64.max
 
     public init(options: WorkloadOptions, promise: TransactionPromise) {
@@ -71,7 +70,7 @@ public struct BankJudge: HistoryJudge {
         client: Int, user: Int, note operation: BankOperation, completion: Completion<BankResult>, sent: UInt64,
         received: UInt64
     ) {
-        if !isBeforeLoad, !refusals.secondTries.haveBegun { refusals.note(completion, sent: sent, received: received) }
+        if !isBeforeLoad, !isOfSecondTries(operation) { refusals.note(completion, sent: sent, received: received) }
         switch (operation, completion) {
         case (.transfer(let id, let from, let to, let count, let amount), _):
             let outcome = Self.outcome(completion)
@@ -79,9 +78,8 @@ public struct BankJudge: HistoryJudge {
                 transaction: id, from: from, to: to, receivers: count, amount: amount, outcome: outcome,
                 client: UInt16(truncatingIfNeeded: user), invokedNanoseconds: sent,
                 returnedNanoseconds: outcome == .indeterminate ? .max : received)
-            if SecondTry.isAttempt(transfer), refusals.secondTries.haveBegun || !final.contains(nil) {
+            if isOfSecondTries(operation) {
                 others += 1
-                refusals.secondTries.patience.isShared = isShared
                 return refusals.secondTries.record(transfer, abortedFor: Self.reason(completion))
             }
             if outcome == .committed, BankOperationKind(operation) != .local {
@@ -130,6 +128,18 @@ public struct BankJudge: HistoryJudge {
         }
     }
 
+    /// The load of other hosts may be recorded after the second tries.
+    private func isOfSecondTries(_ operation: BankOperation) -> Bool {
+        switch operation {
+        case .transfer(let id, _, _, _, _):
+            SecondTry.isAttempt(id: id) && (refusals.secondTries.haveBegun || !final.contains(nil))
+        case .balances: refusals.secondTries.haveBegun
+        case .audit, .open: false
+        }
+    }
+
+    private var isShared: Bool { scope?.isShared == true }
+
     private var isBeforeLoad: Bool { transfers.isEmpty && dropped.transfers == 0 }
 
     /// Whether the accounts are open and their balances before the load are known.
@@ -145,6 +155,7 @@ public struct BankJudge: HistoryJudge {
         halfDone = HalfDoneTransfers(total: total)
         funds = FundsEvidence(opening: balances, promise: promise)
         refusals = RefusalEvidence(opening: balances, promise: promise, salt: salt)
+        if let scope { refusals.secondTries.adopt(scope) }
         isolation = IsolationEvidence(total: total)
     }
 
@@ -177,7 +188,7 @@ public struct BankJudge: HistoryJudge {
     ///
     /// Even if they have none before and after the load, a deposit in between may explain a surplus.
     private func excusingOtherUsers(_ judged: JudgedProperty) -> JudgedProperty {
-        guard isShared, judged.verdict.isViolated else { return judged }
+        guard scope?.allowsOtherUsers == true, judged.verdict.isViolated else { return judged }
         let last = audits.all.last { $0.invokedNanoseconds >= finalRead?.received ?? .max }
         let hasForeignMoney = foreignMoney != 0 || last?.total != final.reduce(Int64(0), { $0 &+ ($1 ?? 0) })
         guard hasForeignMoney || leastAuditedTotal >= balances.reduce(0, &+) else { return judged }
@@ -259,7 +270,7 @@ public struct BankJudge: HistoryJudge {
         }
         var refusals = refusals
         refusals.check(among: atomic.transfers.dropFirst(settledTransfers))
-        if expectsSecondTries, let finalFunds {
+        if scope != nil, let finalFunds {
             refusals.checkSecondTries(after: finalFunds)
             if !atomicVerdict.isViolated, let wrong = refusals.secondTries.wrongBalance(after: finalFunds) {
                 atomicVerdict = .violated(wrong)
@@ -270,7 +281,7 @@ public struct BankJudge: HistoryJudge {
         let ofOverdrafts = funds.verdict(
             final: self.final, late: refusals.secondTries.overdraft, trustsAnswers: atomicVerdict.isCorrect)
         if isShared, atomicVerdict.isViolated {
-            atomicVerdict = atomicVerdict.adding("this assumes that nobody else uses the accounts 0 to \(accounts - 1)")
+            atomicVerdict = atomicVerdict.adding("check that nobody else used the accounts 0 to \(accounts - 1)")
         }
         let ofFunds = isReady ? [ofOverdrafts, refusals.verdict].compactMap { $0 } : []
         let atomicity = JudgedProperty(
@@ -307,13 +318,16 @@ extension Verdict {
 extension BankJudge: UserNamingJudge {}
 
 extension BankJudge: DoubtingJudge {
-    package mutating func expectSecondTries(onSharedServers isShared: Bool) {
-        expectsSecondTries = true
-        self.isShared = isShared
+    package mutating func expectSecondTries(_ scope: ScopeOfTries) {
+        guard !promise.hasBalanceConstraint else { return }
+        // A load that moves no money must leave the accounts alone.
+        guard hasTransfers || !scope.isSample else { return }
+        self.scope = scope
+        refusals.secondTries.adopt(scope)
     }
 
     package func secondTries(inWave wave: Int, isEnding: Bool) -> WaveOfTries {
-        guard let finalFunds else { return WaveOfTries() }
+        guard scope != nil, let finalFunds else { return WaveOfTries() }
         var tries = refusals.secondTries.operations(inWave: wave, after: finalFunds, isEnding: isEnding)
         tries.idleWaves = refusals.secondTries.patience.idleWaves(before: wave)
         return tries

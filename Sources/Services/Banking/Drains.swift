@@ -12,10 +12,12 @@ import Verification
 struct Drains: Sendable {
     /// A turn needs at most this many answered races.
     private static let mostRaces = 16
+    private static let sampledPairs = 32
 
     private let accounts: UInt32
-    /// Whether the load has used each pair of neighbours.
+    /// Whether the load, or else the sample, has each pair of neighbours.
     private var isUsed: [Bool]
+    private(set) var isSample = false
     private var ordinaryTransfers = (all: 0, uncommitted: 0)
     private(set) var namesLackOfFunds = false
     /// The next five are by the number of the turn.
@@ -29,6 +31,12 @@ struct Drains: Sendable {
     init(accounts: Int) {
         self.accounts = UInt32(accounts)
         isUsed = Array(repeating: false, count: (accounts + 1) / 2)
+    }
+
+    /// Spreads the turns evenly from the first account to the last.
+    mutating func limitToSample() {
+        isSample = true
+        for step in 0..<Self.sampledPairs { isUsed[step * (isUsed.count - 1) / (Self.sampledPairs - 1)] = true }
     }
 
     /// Takes a transfer of the load.
@@ -129,6 +137,7 @@ struct Drains: Sendable {
     /// A conflict may come before the check of funds. At the load's rate of aborts, conflicts end all these attempts
     /// in one turn of 10,000. A bank that needs more than the limit runs out of waves, and so doesn't pass.
     private var blindOverdrafts: Int {
+        guard !isSample else { return Self.mostRaces }
         let rate = Double(ordinaryTransfers.uncommitted) / Double(ordinaryTransfers.all + 1)
         var attempts = 0
         var chance = 1.0

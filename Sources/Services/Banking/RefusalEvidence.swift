@@ -65,17 +65,16 @@ struct RefusalEvidence: Sendable {
     /// Takes a transfer that was sent after the accounts were opened.
     mutating func record(_ transfer: TransferRecord, abortedFor reason: AbortReason?) {
         guard transfer.lastAccount < opening.count else { return }
-        secondTries.drains.note(transfer, isRefused: reason == .insufficientFunds)
+        secondTries.note(transfer, abortedFor: reason)
         guard transfer.outcome != .committed else { return }
         switch reason {
         case .insufficientFunds:
             refused += 1
             refusals.append(transfer)
-            secondTries.doubted.note(refusal: transfer)
         case .noSuchAccount:
             refused += 1
             violation = violation ?? transfer.lostAccount
-        default: secondTries.doubted.note(abort: transfer)
+        default: break
         }
     }
 

@@ -33,12 +33,12 @@ struct SecondTries: Sendable {
     static let mostWaves = 2_000
     private static let mostListedBalances = 10_000
 
-    var doubted = DoubtedTransfers()
-    var drains: Drains
+    private var doubted = DoubtedTransfers()
+    private var drains: Drains
     private(set) var ledger = LateLedger()
     /// By payer.
     private var attempts: [UInt32: [Attempt]] = [:]
-    var patience = Patience()
+    private(set) var patience = Patience()
     private var refunds = Refunds()
     private var isRefunding = false
     /// Whether the refunds began while the tries still got further.
@@ -48,6 +48,19 @@ struct SecondTries: Sendable {
     init(accounts: Int, salt: UInt32) {
         drains = Drains(accounts: accounts)
         self.salt = salt
+    }
+
+    mutating func adopt(_ scope: ScopeOfTries) {
+        patience.isShared = scope.isShared
+        if scope.isSample { drains.limitToSample() }
+    }
+
+    /// Takes a transfer of the load.
+    mutating func note(_ transfer: TransferRecord, abortedFor reason: AbortReason?) {
+        guard !drains.isSample else { return }
+        drains.note(transfer, isRefused: reason == .insufficientFunds)
+        guard transfer.outcome != .committed, reason != .noSuchAccount else { return }
+        if reason == .insufficientFunds { doubted.note(refusal: transfer) } else { doubted.note(abort: transfer) }
     }
 
     var haveBegun: Bool { !attempts.isEmpty }

@@ -3,8 +3,9 @@ import Verification
 /// A transfer after the load.
 ///
 /// Each attempt has an id of its own. The upper half has the try's number, mixed with the run's ``BankSource/salt(_:)``.
-/// The lower half has a mark that no id of the load has, the purpose, and 14 bits for the wave. A try's copies differ in
-/// the lowest bits of both halves, because a bank may pick a worker by either.
+/// The lower half has a mark that no id of the load has, the wave and the purpose. It grows from wave to wave, because
+/// a bank may refuse ids that are 64 behind the newest. A try's copies differ in the lowest bits of both halves, because
+/// a bank may pick a worker by either.
 struct SecondTry: Sendable {
     enum Purpose: UInt8 { case repetition, overdraft, drain, funding, refund, race }
 
@@ -19,7 +20,7 @@ struct SecondTry: Sendable {
         }
 
         init(_ attempt: TransferRecord, salt: UInt32) {
-            purpose = Purpose(rawValue: UInt8(truncatingIfNeeded: attempt.transaction >> 16)) ?? .repetition
+            purpose = SecondTry.purpose(ofID: attempt.transaction) ?? .repetition
             number = (UInt32(attempt.transaction >> 32) ^ salt) >> 1
         }
     }
@@ -40,7 +41,7 @@ struct SecondTry: Sendable {
     var accounts: [UInt32] { [from] + Array(to..<to + UInt32(receivers)) }
 
     func operations(inWave wave: UInt16, salt: UInt32) -> [BankOperation] {
-        let lowerHalf = Self.mark | UInt64(key.purpose.rawValue) << 16 | UInt64(wave) << 2
+        let lowerHalf = Self.mark | UInt64(wave) << 5 | UInt64(key.purpose.rawValue) << 2
         return (0..<copies).map {
             let upperHalf = UInt64((key.number << 1 | UInt32($0 / 2)) ^ salt) << 32
             let payee = $0 % 2 == 0 ? to : otherPayee ?? to
@@ -49,6 +50,7 @@ struct SecondTry: Sendable {
         }
     }
 
-    static func isAttempt(_ transfer: TransferRecord) -> Bool { transfer.transaction & mark != 0 }
-    static func wave(of attempt: TransferRecord) -> Int { Int(UInt16(truncatingIfNeeded: attempt.transaction) >> 2) }
+    static func isAttempt(id: UInt64) -> Bool { id & mark != 0 }
+    static func wave(of attempt: TransferRecord) -> Int { Int(UInt16(truncatingIfNeeded: attempt.transaction >> 5)) }
+    static func purpose(ofID id: UInt64) -> Purpose? { Purpose(rawValue: UInt8(id >> 2 & 7)) }
 }

@@ -29,10 +29,13 @@ public struct TransactionPromise: ServicePromise {
     public var atomicity: Atomicity
     /// The isolation between concurrent transactions.
     public var isolation: Isolation
+    /// Whether a database holds each new balance against a constraint of ours. Any refused overdraft then tests it.
+    let hasBalanceConstraint: Bool
 
-    package init(atomicity: Atomicity, isolation: Isolation) {
+    package init(atomicity: Atomicity, isolation: Isolation, hasBalanceConstraint: Bool = false) {
         self.atomicity = atomicity
         self.isolation = isolation
+        self.hasBalanceConstraint = hasBalanceConstraint
     }
 
     /// `atomic, serializable`.

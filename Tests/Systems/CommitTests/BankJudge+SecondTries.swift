@@ -12,7 +12,7 @@ struct AskedPayment {
     /// What a check of funds without a lock finds: in a race, the payer's balance before the wave.
     let unlockedBalance: Int64
 
-    var purpose: SecondTry.Purpose? { .init(rawValue: UInt8(truncatingIfNeeded: id >> 16)) }
+    var purpose: SecondTry.Purpose? { SecondTry.purpose(ofID: id) }
     var isRefund: Bool { purpose == .refund }
 
     /// Pays if the balance and the credit cover the amount.
@@ -28,9 +28,10 @@ extension BankJudge {
     /// Answers each wave backwards, so that the judge can't rely on an order. A wave takes a second.
     mutating func answerSecondTries(
         from final: [Int64], endingAt lastWave: Int = .max, outage: Range<Int> = 0..<0,
+        scope: ScopeOfTries = ScopeOfTries(isShared: true),
         _ bank: (AskedPayment, inout [Int64]) -> Completion<BankResult>
     ) {
-        expectSecondTries(onSharedServers: true)
+        expectSecondTries(scope)
         var balances = final
         var ids: Set<UInt64> = []
         for wave in 0... {

@@ -17,7 +17,7 @@ struct BankOtherUsersTests {
         var options = WorkloadOptions(mix: try OperationMix(parsing: "transfer"), keyCount: 2)
         options.keyPrefix = "run"
         var judge = BankJudge(options: options, promise: TransactionPromise(atomicity: .atomic, isolation: .snapshot))
-        judge.expectSecondTries(onSharedServers: isShared)
+        judge.expectSecondTries(ScopeOfTries(isShared: isShared, allowsOtherUsers: isShared))
         let audits = example.surpluses.map { BankResult.values([2_000 + $0]) }
         let history: [(BankOperation, BankResult)] = [
             (.open(first: 0, count: 2, balance: 1_000), .committed),

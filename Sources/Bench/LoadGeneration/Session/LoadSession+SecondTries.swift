@@ -4,7 +4,16 @@ import Records
 
 // The operations that a ``DoubtingJudge`` asks for after the epilogue.
 extension LoadSession {
-    var sendsSecondTries: Bool { plan.systemFile != nil && plan.isJudged && share.generator == 0 }
+    /// Only the nodes that a trial starts of one of our algorithms have no key prefix. The simulator tests those.
+    var sendsSecondTries: Bool { plan.workload.keyPrefix != nil && plan.isJudged && share.generator == 0 }
+
+    /// The catalogue's systems have too many keys by default to try all.
+    var scopeOfTries: ScopeOfTries {
+        let isShared = plan.subject.sharesServers
+        let hasFile = plan.systemFile != nil
+        return ScopeOfTries(
+            isShared: isShared, allowsOtherUsers: isShared && hasFile, isSample: !hasFile || plan.hasSeveralClocks)
+    }
 
     /// Gives up the tries on shared servers, and allows ten minutes to undo them.
     func undoSecondTries(at now: UInt64) {

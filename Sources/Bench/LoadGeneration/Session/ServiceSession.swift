@@ -64,6 +64,8 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     private var part = ScriptRunner.Part.prologue
     var firstScriptClient = 0
     private(set) var latestTries = WaveOfTries()
+    /// Records only the operations beside the load, if the judge gets its history too late to plan second tries.
+    private var triesPlanner: ProvidedService.Judge?
     private let promise: any ServicePromise
     /// Nil unless this generator puts the promise at stake in faults.
     private var side: SideRequests<ProvidedService>?
@@ -122,7 +124,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         if seat.recording == .shared { loop.onPassEnd { self.flushHistory() } }
         let calls = ServiceCalls(send: { self.send($0, at: $1, in: $2) }, drawKind: { self.drawKind() })
         let session = LoadSession(seat, driver: erased.driver, service: self, calls: calls, loop: loop)
-        if session.sendsSecondTries { expectSecondTries() }
+        if session.sendsSecondTries { expectSecondTries(in: session) }
         let isThreatened = plan.faults.contains(where: \.threatensState)
         let releasesLate = plan.isUsersOwn && plan.pausesHolder
         guard seat.share.generator == 0, plan.isJudged, isThreatened || releasesLate else { return session }
@@ -245,6 +247,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     ) {
         let user = plan.clients * plan.inFlight + clients.lowerBound + client
         record(client: client, user: user, note, completion, sent: sent, now, in: session)
+        triesPlanner?.record(client: client, user: user, note: note, completion: completion, sent: sent, received: now)
         flushHistory()
     }
 
@@ -269,17 +272,18 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         return scripted.count
     }
 
-    private func expectSecondTries() {
+    private func expectSecondTries(in session: LoadSession) {
         judged.lock.withLock {
             guard var judge = judged.judge as? any DoubtingJudge else { return }
-            judge.expectSecondTries(onSharedServers: plan.subject.sharesServers)
+            judge.expectSecondTries(session.scopeOfTries)
             judged.judge = judge as? ProvidedService.Judge
+            if session.recording == .packed { triesPlanner = judged.judge }
         }
     }
 
     private func secondTries(inWave wave: Int, isEnding: Bool) -> [Operation] {
         let tries = judged.lock.withLock {
-            (judged.judge as? any DoubtingJudge)?.secondTries(inWave: wave, isEnding: isEnding)
+            ((triesPlanner ?? judged.judge) as? any DoubtingJudge)?.secondTries(inWave: wave, isEnding: isEnding)
         }
         latestTries = tries ?? WaveOfTries()
         return latestTries.operations.compactMap { $0 as? Operation }

@@ -1,14 +1,27 @@
 /// A judge that can tell whether a refusal was true if the operation is sent again when nothing else is under way.
 package protocol DoubtingJudge {
     /// From now on, a history doesn't pass without its second tries.
-    ///
-    /// - Parameter isShared: whether the servers outlive the run, and may have other users.
-    mutating func expectSecondTries(onSharedServers isShared: Bool)
+    mutating func expectSecondTries(_ scope: ScopeOfTries)
 
     /// What to send after the epilogue. A wave begins when the judge has recorded the one before.
     ///
     /// - Parameter isEnding: whether time is short, so that earlier waves are only to be undone.
     func secondTries(inWave wave: Int, isEnding: Bool) -> WaveOfTries
+}
+
+package struct ScopeOfTries: Sendable {
+    /// Whether the servers outlive the run, so that the tries must be undone.
+    package let isShared: Bool
+    /// Whether others may use further keys during the run.
+    package let allowsOtherUsers: Bool
+    /// Whether only a fixed sample of the keys is tried. The tries can then be planned without the load's history.
+    package let isSample: Bool
+
+    package init(isShared: Bool, allowsOtherUsers: Bool = false, isSample: Bool = false) {
+        self.isShared = isShared
+        self.allowsOtherUsers = allowsOtherUsers
+        self.isSample = isSample
+    }
 }
 
 package struct WaveOfTries {

@@ -139,7 +139,7 @@ struct PostgreSQLBankSystem: RealSystem {
     ).noting(.postgreSQLBank)
 
     let product: PostgreSQL
-    let promise = TransactionPromise(atomicity: .atomic, isolation: .readCommitted)
+    let promise = TransactionPromise(atomicity: .atomic, isolation: .readCommitted, hasBalanceConstraint: true)
 
     init(_ options: inout OptionReader) { product = PostgreSQL(&options, schema: .accounts) }
 

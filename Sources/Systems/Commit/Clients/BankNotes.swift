@@ -33,6 +33,10 @@ extension SystemNotes {
             With `--connect`, the run reads the balances first. Other clients may use the bank before the run, but not \
             during it.
             """,
+            """
+            With `--connect`, 64 accounts try to spend their money twice after the load, and are then emptied and paid \
+            back. This is the check of a system file's bank, so use test accounts.
+            """,
         ],
         leavesOut: [
             """

@@ -4,7 +4,8 @@ import RESP
 extension Lie {
     /// The lies of a bank. They change no total unless they say so, so that each is caught by its own property.
     static let bank = [
-        uncheckedFunds, halfTransfer, unappliedCommit, appliedAbort, doubleTransfer, wrongPayee, dirtyAudit,
+        uncheckedFunds, doubleSpend, halfTransfer, unappliedCommit, appliedAbort, doubleTransfer, wrongPayee,
+        dirtyAudit,
     ]
 
     private static let atomicity: Set = ["atomic", "compensated"]
@@ -13,7 +14,8 @@ extension Lie {
     /// A lie about transfers that the node answers with `honest`. The balances and audits that follow show the changes
     /// that `change` returns, as if the bank's accounts had them.
     private static func aboutTransfers(
-        _ name: String, breaks: Set<String>, kind: String = "transfer", honest: RESPValue = committed,
+        _ name: String, breaks: Set<String>, kind: String = "transfer", amounts: ClosedRange<Int64> = 1...100,
+        honest: RESPValue = committed,
         told: RESPValue = committed,
         change: @escaping @Sendable (_ from: Int64, _ to: Int64, _ amount: Int64) -> [(account: Int64, by: Int64)]
     ) -> Lie {
@@ -22,7 +24,7 @@ extension Lie {
             answer: { value, words, liar in
                 if words.first == "TRANSFER" {
                     let numbers = words.dropFirst(2).compactMap { Int64($0.text) }
-                    guard liar.lies(if: value == honest && (numbers[2] > 100) == (kind == "overdraft")) else { return }
+                    guard liar.lies(if: value == honest && amounts.contains(numbers[2])) else { return }
                     value = told
                     for (account, amount) in change(numbers[0], numbers[1], numbers[2]) {
                         liar[number: "\(account)"] += amount
@@ -37,7 +39,13 @@ extension Lie {
     }
 
     private static let uncheckedFunds = aboutTransfers(
-        "pays without checking the funds", breaks: ["no-overdraft"], kind: "overdraft",
+        "pays without checking the funds", breaks: ["no-overdraft"], kind: "overdraft", amounts: 101...Int64.max,
+        honest: .simple("ABORTED insufficient-funds")
+    ) { [($0, -$2), ($1, $2)] }
+
+    /// Only the check after the load asks for such amounts.
+    private static let doubleSpend = aboutTransfers(
+        "pays with money that is spent", breaks: ["no-overdraft"], amounts: 101...100_000,
         honest: .simple("ABORTED insufficient-funds")
     ) { [($0, -$2), ($1, $2)] }
 
