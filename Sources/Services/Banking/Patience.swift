@@ -16,6 +16,8 @@ struct Patience: Sendable {
     private var slowWaves: Set<Int> = []
     /// How often in a row the balances from this account on weren't answered.
     private var failedReads: [UInt32: Int] = [:]
+    /// The idle waves in which reads failed, so that no try could be sent.
+    private var unreadWaves = 0
     private var now: UInt64 = 0
     private var lastProgress: UInt64?
     /// Whether an operation since then has ended in a way that an outage can explain.
@@ -30,6 +32,7 @@ struct Patience: Sendable {
     mutating func noteProgress(inWave wave: Int) {
         firstIdleWave = wave + 1
         slowWaves = []
+        unreadWaves = 0
         lastProgress = now
         hasTrouble = false
     }
@@ -37,6 +40,8 @@ struct Patience: Sendable {
     mutating func noteSlowWave(_ wave: Int) { slowWaves.insert(wave) }
 
     mutating func noteRead(from first: UInt32, hasFailed: Bool) {
+        let isFirstOfWave = failedReads[first] == failedReads.values.max()
+        if hasFailed, isFirstOfWave { unreadWaves += 1 }
         failedReads[first] = hasFailed ? failedReads[first, default: 0] + 1 : nil
     }
 
@@ -49,8 +54,8 @@ struct Patience: Sendable {
     func idleWaves(before wave: Int) -> Int { max(0, wave - firstIdleWave) }
 
     func isStalled(inWave wave: Int) -> Bool {
-        idleWaves(before: wave) >= Self.mostIdleWaves || slowWaves.count >= Self.mostSlowWaves
+        idleWaves(before: wave) - unreadWaves >= Self.mostIdleWaves || slowWaves.count >= Self.mostSlowWaves
     }
 
-    func suspectsLimit(inWave wave: Int) -> Bool { idleWaves(before: wave) >= Self.idleWavesBeforePieces }
+    func suspectsLimit(inWave wave: Int) -> Bool { idleWaves(before: wave) - unreadWaves >= Self.idleWavesBeforePieces }
 }

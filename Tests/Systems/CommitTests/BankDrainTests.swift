@@ -164,15 +164,16 @@ struct BankDrainTests {
         #expect(found == ["no-overdraft violated"])
     }
 
-    @Test("the money is paid back after an outage", arguments: 0..<40)
+    @Test("the check goes on after an outage, and the money is paid back", arguments: 0..<40)
     func outage(start: Int) throws {
         let opening = [Int64](repeating: 1_000, count: 5)
         var left = opening
-        _ = try objections(outage: start..<start + 200) { payment, balances in
+        let found = try objections(outage: start..<start + 200) { payment, balances in
             defer { left = balances }
             return payment.settle(in: &balances)
         }
         #expect(left == opening)
+        #expect(found.isEmpty)
     }
 
     @Test("a bank that stays down gets a list of the balances to restore")
