@@ -52,6 +52,8 @@ struct RankPlan: Sendable {
     }
 
     private static func canSpread(_ trial: PlannedTrial, _ system: ResolvedSystem?) -> Bool {
+        // Other ranks can't resolve a system file.
+        guard trial.systemFile == nil else { return false }
         guard trial.subject.startsNodes else { return trial.subject.sharesServers }
         return trial.isolation == .processes && (system?.entry.cluster != nil || system?.outside is any SpreadSystem)
     }

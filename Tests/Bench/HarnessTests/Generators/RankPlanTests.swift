@@ -40,6 +40,14 @@ struct RankPlanTests {
         #expect(compared.map(\.ranks?.load) == [[0, 1], [0, 1]])
     }
 
+    @Test("the running servers of a system file are loaded by rank 0 alone")
+    func systemFile() throws {
+        var trials = try Plan([try Scenario(flags: [(.connect, ["127.0.0.1:1"])])], catalogue: .all).trials
+        trials[0].systemFile = "mine.yaml"
+        let notes = try RankPlan(size: 3).place(&trials, catalogue: .all)
+        #expect(trials[0].ranks == nil && notes.count == 1)
+    }
+
     @Test("all ranks load running servers, as far as there are clients")
     func connected() throws {
         let trials = try Self.place("connect: '127.0.0.1:1', clients: [3, 16], threads: 4")
