@@ -241,6 +241,9 @@ public struct BankJudge: HistoryJudge {
     /// `isolated` and `no-overdraft` follow if the run has tested them, and one on `true-refusals` if it objects.
     public func verdicts(budgetNanoseconds: UInt64) -> [JudgedProperty] {
         var all = verdictsOnHistory(budgetNanoseconds: budgetNanoseconds)
+        if refusals.secondTries.haveBegun {
+            all[0].basis += "; \(refusals.secondTries.payers) accounts tried after the load"
+        }
         guard isShared, let finalFunds, let debts = refusals.secondTries.debts(after: finalFunds) else { return all }
         all[0].basis += "; " + refusals.secondTries.balancesToRestore(after: finalFunds)
         let remark = "\(debts); report.md has the balances to restore"

@@ -12,12 +12,9 @@ import Verification
 struct Drains: Sendable {
     /// A turn needs at most this many answered races.
     private static let mostRaces = 16
-    private static let sampledPairs = 32
 
     private let accounts: UInt32
-    /// Whether the load, or else the sample, has each pair of neighbours.
-    private var isUsed: [Bool]
-    private(set) var isSample = false
+    var chosen: DrainedAccounts
     private var ordinaryTransfers = (all: 0, uncommitted: 0)
     private(set) var namesLackOfFunds = false
     /// The next five are by the number of the turn.
@@ -30,19 +27,13 @@ struct Drains: Sendable {
 
     init(accounts: Int) {
         self.accounts = UInt32(accounts)
-        isUsed = Array(repeating: false, count: (accounts + 1) / 2)
-    }
-
-    /// Spreads the turns evenly from the first account to the last.
-    mutating func limitToSample() {
-        isSample = true
-        for step in 0..<Self.sampledPairs { isUsed[step * (isUsed.count - 1) / (Self.sampledPairs - 1)] = true }
+        chosen = DrainedAccounts(accounts: accounts)
     }
 
     /// Takes a transfer of the load.
     mutating func note(_ transfer: TransferRecord, isRefused: Bool) {
-        transfer.forEachChange { account, _ in isUsed[account / 2] = true }
-        guard transfer.amount <= BankSource.largestAmount else { return }
+        chosen.note(transfer, isRefused: isRefused)
+        guard !chosen.isSample, transfer.amount <= BankSource.largestAmount else { return }
         if isRefused { namesLackOfFunds = true }
         ordinaryTransfers.all += 1
         if transfer.outcome != .committed { ordinaryTransfers.uncommitted += 1 }
@@ -86,15 +77,15 @@ struct Drains: Sendable {
     }
 
     /// The next transfer of each turn that hasn't ended, in the order of the turns.
-    func open(balance: (UInt32) -> Int64) -> [SecondTry] {
+    func open(after funds: FinalFunds, balance: (UInt32) -> Int64) -> [SecondTry] {
         let blindOverdrafts = blindOverdrafts
         var donors = (0..<accounts).filter { balance($0) > 0 }
-        let turns = turns
+        let turns = chosen.turns(after: funds)
         let longestTurn = turns.dropFirst(2).first ?? turns.first
         return turns.compactMap { turn in
             guard !ended.contains(turn), !isTooRich(turn, balance) else { return nil }
-            let from = account(withTurn: turn)
-            let to = account(withTurn: turn ^ 1)
+            let from = chosen.account(withTurn: turn)
+            let to = chosen.account(withTurn: turn ^ 1)
             let money = balance(from)
             guard money > 0 else {
                 let isPaidByNeighbour = !ended.contains(turn ^ 1) && (balance(to) > 0 || turn % 2 == 1)
@@ -123,12 +114,13 @@ struct Drains: Sendable {
     }
 
     /// The first account whose turn would need too large or too many transfers.
-    func tooRichAccount(balance: (UInt32) -> Int64) -> UInt32? {
-        turns.first { !ended.contains($0) && isTooRich($0, balance) }.map(account(withTurn:))
+    func tooRichAccount(after funds: FinalFunds, balance: (UInt32) -> Int64) -> UInt32? {
+        chosen.turns(after: funds).first { !ended.contains($0) && isTooRich($0, balance) }.map(
+            chosen.account(withTurn:))
     }
 
     private func isTooRich(_ turn: UInt32, _ balance: (UInt32) -> Int64) -> Bool {
-        let both = Double(balance(account(withTurn: turn))) + Double(balance(account(withTurn: turn ^ 1)))
+        let both = Double(balance(chosen.account(withTurn: turn))) + Double(balance(chosen.account(withTurn: turn ^ 1)))
         return both >= Double(piece.reach)
     }
 
@@ -137,7 +129,7 @@ struct Drains: Sendable {
     /// A conflict may come before the check of funds. At the load's rate of aborts, conflicts end all these attempts
     /// in one turn of 10,000. A bank that needs more than the limit runs out of waves, and so doesn't pass.
     private var blindOverdrafts: Int {
-        guard !isSample else { return Self.mostRaces }
+        guard !chosen.isSample else { return Self.mostRaces }
         let rate = Double(ordinaryTransfers.uncommitted) / Double(ordinaryTransfers.all + 1)
         var attempts = 0
         var chance = 1.0
@@ -147,9 +139,4 @@ struct Drains: Sendable {
         }
         return max(4, attempts)
     }
-
-    private var turns: [UInt32] { (0..<UInt32(2 * isUsed.count)).filter { isUsed[Int($0 / 2)] } }
-
-    /// With an odd number of accounts, the last but one is in two pairs.
-    private func account(withTurn turn: UInt32) -> UInt32 { turn < accounts ? turn : turn - 2 }
 }

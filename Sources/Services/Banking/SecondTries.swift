@@ -52,16 +52,18 @@ struct SecondTries: Sendable {
 
     mutating func adopt(_ scope: ScopeOfTries) {
         patience.isShared = scope.isShared
-        if scope.isSample { drains.limitToSample() }
+        drains.chosen.adopt(scope)
     }
 
     /// Takes a transfer of the load.
     mutating func note(_ transfer: TransferRecord, abortedFor reason: AbortReason?) {
-        guard !drains.isSample else { return }
         drains.note(transfer, isRefused: reason == .insufficientFunds)
-        guard transfer.outcome != .committed, reason != .noSuchAccount else { return }
+        guard !drains.chosen.isSample, transfer.outcome != .committed, reason != .noSuchAccount else { return }
         if reason == .insufficientFunds { doubted.note(refusal: transfer) } else { doubted.note(abort: transfer) }
     }
+
+    /// The accounts that have paid or tried to.
+    var payers: Int { attempts.count }
 
     var haveBegun: Bool { !attempts.isEmpty }
 
@@ -142,7 +144,7 @@ struct SecondTries: Sendable {
     private func nextTries(after funds: FinalFunds) -> [SecondTry] {
         var tries = openRepeats(after: funds)
         var busy = Set(tries.flatMap { $0.accounts })
-        for drain in drains.open(balance: { ledger.balance(of: $0, after: funds) }) {
+        for drain in drains.open(after: funds, balance: { ledger.balance(of: $0, after: funds) }) {
             if busy.isDisjoint(with: drain.accounts) { tries.append(drain) }
             busy.formUnion(drain.accounts)
         }
@@ -249,7 +251,12 @@ struct SecondTries: Sendable {
         // A violation of another property has ended the tries.
         guard !ledger.hasOverdraft, wrongBalance(after: funds) == nil else { return nil }
         guard funds.balances.allSatisfy({ $0 >= 0 }) else { return nil }
-        if let account = drains.tooRichAccount(balance: { ledger.balance(of: $0, after: funds) }) {
+        if drains.chosen.isSample, drains.chosen.turns(after: funds).isEmpty {
+            return
+                "the funds weren't tested, because accounts with over \(DrainedAccounts.richestOfSample) are spared; "
+                + "a larger --key-count opens new ones"
+        }
+        if let account = drains.tooRichAccount(after: funds, balance: { ledger.balance(of: $0, after: funds) }) {
             return "account \(account) and its neighbour have \(drains.piece.reach) or more, "
                 + "too much to check with transfers of at most \(drains.piece.largest)"
         }

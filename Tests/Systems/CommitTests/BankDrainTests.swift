@@ -22,6 +22,7 @@ struct BankDrainTests {
         var judge = BankJudge(
             options: options,
             promise: TransactionPromise(atomicity: .compensated, isolation: .readUncommitted))
+        judge.expectSecondTries(ScopeOfTries(isShared: true))
         func record(_ operation: BankOperation, _ result: BankResult) {
             let time = UInt64(judge.count)
             judge.record(client: 0, user: 0, note: operation, completion: .answered(result), sent: 0, received: time)

@@ -28,10 +28,8 @@ extension BankJudge {
     /// Answers each wave backwards, so that the judge can't rely on an order. A wave takes a second.
     mutating func answerSecondTries(
         from final: [Int64], endingAt lastWave: Int = .max, outage: Range<Int> = 0..<0,
-        scope: ScopeOfTries = ScopeOfTries(isShared: true),
         _ bank: (AskedPayment, inout [Int64]) -> Completion<BankResult>
     ) {
-        expectSecondTries(scope)
         var balances = final
         var ids: Set<UInt64> = []
         for wave in 0... {

@@ -15,6 +15,7 @@ struct BankRefusalTests {
             judge = BankJudge(
                 options: WorkloadOptions(mix: try OperationMix(parsing: "transfer"), keyCount: accounts),
                 promise: TransactionPromise(atomicity: .compensated, isolation: .readUncommitted))
+            judge.expectSecondTries(ScopeOfTries(isShared: true))
             judge.record(
                 client: 0, user: 0, note: .open(first: 0, count: UInt32(accounts), balance: 1_000),
                 completion: .answered(.committed), sent: 0, received: 1)

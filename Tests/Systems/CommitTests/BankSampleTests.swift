@@ -7,25 +7,24 @@ import Workload
 
 @Suite("After the load, a sample of a running bank's accounts is tried")
 struct BankSampleTests {
-    private let scope = ScopeOfTries(isShared: true, isSample: true)
-
     /// The verdicts that aren't `correct`. The load is recorded last, as that of another rank may be.
     private func objections(
-        accounts: Int = 1_000, mix: String = "transfer", lastWave: Int = .max,
+        accounts: Int = 1_000, mix: String = "transfer", lastWave: Int = .max, suspect: UInt32? = nil, rich: Int = 0,
         _ bank: (AskedPayment, inout [Int64]) -> Completion<BankResult>
     ) throws -> [String] {
         var options = WorkloadOptions(mix: try OperationMix(parsing: mix), keyCount: accounts)
         options.keyPrefix = "run"
         var judge = BankJudge(
             options: options, promise: TransactionPromise(atomicity: .atomic, isolation: .readUncommitted))
-        judge.expectSecondTries(scope)
+        judge.expectSecondTries(ScopeOfTries(isShared: true, isSample: true, knowsLoad: suspect != nil))
         func record(_ operation: BankOperation, _ result: BankResult) {
             judge.record(client: 0, user: 0, note: operation, completion: .answered(result), sent: 0, received: 0)
         }
-        let balances = [Int64](repeating: 1_000, count: accounts)
-        record(.open(first: 0, count: UInt32(accounts), balance: 1_000), .committed)
-        for _ in 0..<2 { record(.balances(first: 0, count: UInt32(accounts)), .values(balances)) }
-        judge.answerSecondTries(from: balances, endingAt: lastWave, scope: scope, bank)
+        let balances = (0..<BankSource.accounts(options)).map { Int64($0 < rich ? 10_001 : 1_000) }
+        record(.open(first: 0, count: UInt32(balances.count), balance: 1_000), .committed)
+        for _ in 0..<2 { record(.balances(first: 0, count: UInt32(balances.count)), .values(balances)) }
+        if let suspect { record(.transfer(id: 4, from: suspect, to: 0, amount: 5), .aborted(.lockConflict)) }
+        judge.answerSecondTries(from: balances, endingAt: lastWave, bank)
         record(.transfer(id: 1, from: 1, to: 2, amount: 5), .committed)
         record(.transfer(id: 2, from: 2, to: 1, amount: 5), .committed)
         record(.transfer(id: 3, from: 2, to: 1, amount: 5), .aborted(.lockConflict))
@@ -43,7 +42,7 @@ struct BankSampleTests {
             return payment.settle(in: &balances)
         }
         #expect(found.isEmpty)
-        #expect(drained.count == min(accounts, 64) && drained.isSuperset(of: [0, accounts - 1]))
+        #expect(drained.count == min(accounts, 64 - accounts % 2) && drained.isSuperset(of: [0, accounts - 1]))
         #expect(left.allSatisfy { $0 == 1_000 })
     }
 
@@ -51,6 +50,27 @@ struct BankSampleTests {
     func broken(lacksLock: Bool) throws {
         let found = try objections { $0.settle(in: &$1, credit: lacksLock ? $0.unlockedBalance - $1[$0.from] : 1) }
         #expect(found == ["no-overdraft violated"])
+    }
+
+    @Test("the sample has each of eight participants", arguments: [500, 1_024], 0..<8)
+    func participants(accounts: Int, broken: Int) throws {
+        let found = try objections(accounts: accounts) { $0.settle(in: &$1, credit: $0.from % 8 == broken ? 1 : 0) }
+        #expect(found == ["no-overdraft violated"])
+    }
+
+    @Test("a reservation that an abort has left is found outside the sample")
+    func reservation() throws {
+        let found = try objections(suspect: 77) { $0.settle(in: &$1, credit: $0.from == 77 ? -5 : 0) }
+        #expect(found == ["true-refusals unknown"])
+    }
+
+    @Test("rich accounts aren't emptied, and a pass needs others", arguments: [500, 1_000])
+    func richAccounts(rich: Int) throws {
+        let found = try objections(rich: rich) {
+            #expect($0.from >= rich)
+            return $0.settle(in: &$1)
+        }
+        #expect(found == (rich == 1_000 ? ["true-refusals unknown"] : []))
     }
 
     @Test("there is no pass without the tries")

@@ -12,7 +12,8 @@ extension LoadSession {
         let isShared = plan.subject.sharesServers
         let hasFile = plan.systemFile != nil
         return ScopeOfTries(
-            isShared: isShared, allowsOtherUsers: isShared && hasFile, isSample: !hasFile || plan.hasSeveralClocks)
+            isShared: isShared, allowsOtherUsers: isShared && hasFile, isSample: !hasFile,
+            knowsLoad: !plan.hasSeveralClocks)
     }
 
     /// Gives up the tries on shared servers, and allows ten minutes to undo them.

@@ -14,13 +14,16 @@ package struct ScopeOfTries: Sendable {
     package let isShared: Bool
     /// Whether others may use further keys during the run.
     package let allowsOtherUsers: Bool
-    /// Whether only a fixed sample of the keys is tried. The tries can then be planned without the load's history.
+    /// Whether only a sample of the keys is tried.
     package let isSample: Bool
+    /// False if a sample must be planned without the load's history.
+    package let knowsLoad: Bool
 
-    package init(isShared: Bool, allowsOtherUsers: Bool = false, isSample: Bool = false) {
+    package init(isShared: Bool, allowsOtherUsers: Bool = false, isSample: Bool = false, knowsLoad: Bool = true) {
         self.isShared = isShared
         self.allowsOtherUsers = allowsOtherUsers
         self.isSample = isSample
+        self.knowsLoad = knowsLoad
     }
 }
 

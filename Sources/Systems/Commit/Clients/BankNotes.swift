@@ -1,6 +1,11 @@
 import ProtocolKit
 
 extension SystemNotes {
+    private static let testAccounts = """
+        With `--connect`, use test accounts. After the load, up to 192 of them are emptied and paid back, to test \
+        the check of funds. Those with over 10,000 are spared.
+        """
+
     /// The load, the verdict and the commands that all banks share.
     static let bankLoad = SystemNotes(
         behaviour: [
@@ -9,6 +14,10 @@ extension SystemNotes {
             seven accounts.
             """,
             "An `overdraft` asks for more money than the payer has. An `audit` adds up all accounts.",
+            """
+            The usual reasons after `ABORTED` are `insufficient-funds`, `no-such-account`, `lock-conflict` and \
+            `participant-unavailable`.
+            """,
         ],
         verdict: [
             "`atomic` holds if the final balances show all of each committed transfer, and no part of an aborted one.",
@@ -33,10 +42,7 @@ extension SystemNotes {
             With `--connect`, the run reads the balances first. Other clients may use the bank before the run, but not \
             during it.
             """,
-            """
-            With `--connect`, 64 accounts try to spend their money twice after the load, and are then emptied and paid \
-            back. This is the check of a system file's bank, so use test accounts.
-            """,
+            testAccounts,
         ],
         leavesOut: [
             """
@@ -131,7 +137,8 @@ extension SystemNotes {
             """
             Once all transfers have ended, each must have happened as a whole or not at all. Overdrafts are checked as \
             for `2pc`, and isolation isn't checked.
-            """
+            """,
+            testAccounts,
         ])
 
     /// The commands for transactions that wait for an operator.
