@@ -79,6 +79,11 @@ public struct BankSource: OperationSource {
     /// The distance from a customer's account to the second one.
     private static func distance(_ customers: Int) -> Int { (customers + stride - 1) / stride * stride }
 
+    /// The same for a load with local transfers; nil for any other.
+    static func localDistance(_ options: WorkloadOptions) -> UInt32? {
+        kinds(options).contains(.local) ? UInt32(distance(customers(options))) : nil
+    }
+
     /// Number of accounts in all.
     static func accounts(_ options: WorkloadOptions) -> Int {
         let customers = customers(options)

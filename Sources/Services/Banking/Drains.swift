@@ -8,12 +8,15 @@ import Verification
 ///
 /// A turn begins with a *race*: several payments at once, each of more than half of the balance. The load has such races
 /// too, but later money hides their overdrafts. They go to both neighbours, because a bank may lock only the payee.
-/// One account races until it is nearly empty, because small payments may take another path.
+/// One account races until it is nearly empty, because small payments may take another path. Its small races
+/// also pay its second account, if it has one. Another account races for thirds, so that a payment can lose twice.
 struct Drains: Sendable {
     /// A turn needs at most this many answered races.
     private static let mostRaces = 16
 
     private let accounts: UInt32
+    /// From a customer's account to the second one; nil unless the load has local transfers.
+    var localDistance: UInt32?
     var chosen: DrainedAccounts
     private var ordinaryTransfers = (all: 0, uncommitted: 0)
     private(set) var namesLackOfFunds = false
@@ -97,11 +100,10 @@ struct Drains: Sendable {
             let own = races[turn] ?? Races()
             let lacksEvidence = !own.areConclusive && own.answered < dueRaces
             let goesOn = turn == longestTurn && money >= 3 && own.aborted < dueRaces
-            if lacksEvidence || goesOn, money <= piece.largest {
-                let other = 2 * from &- to
-                return SecondTry(
-                    key: .init(.race, turn), from: from, to: to, amount: money / 2 + 1,
-                    otherPayee: other < accounts ? other : nil)
+            let racesForThirds = turn == turns.last && money >= 10 && own.aborted < dueRaces
+            if lacksEvidence || goesOn || racesForThirds, money <= piece.largest {
+                let amount = money / (lacksEvidence || goesOn ? 2 : 3) + 1
+                return race(inTurn: turn, for: amount, mayBeLocal: !lacksEvidence && own.answered % 2 == 0)
             }
             let needsOverdraft =
                 namesLackOfFunds ? !refused.contains(turn) : overdrafts[turn, default: 0] < blindOverdrafts
@@ -111,6 +113,18 @@ struct Drains: Sendable {
             let payable = needsOverdraft ? money - 1 : money
             return SecondTry(key: .init(.drain, turn), from: from, to: to, amount: min(payable, piece.largest))
         }
+    }
+
+    private func race(inTurn turn: UInt32, for amount: Int64, mayBeLocal: Bool) -> SecondTry {
+        let from = chosen.account(withTurn: turn)
+        // Only neighbours pay back, so this must be as small as a transfer of the load.
+        if let localDistance, mayBeLocal, amount <= BankSource.largestAmount, from + localDistance < accounts {
+            return SecondTry(key: .init(.race, turn), from: from, to: from + localDistance, amount: amount)
+        }
+        let to = chosen.account(withTurn: turn ^ 1)
+        let other = 2 * from &- to
+        return SecondTry(
+            key: .init(.race, turn), from: from, to: to, amount: amount, otherPayee: other < accounts ? other : nil)
     }
 
     /// The first account whose turn would need too large or too many transfers.

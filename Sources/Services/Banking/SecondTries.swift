@@ -50,7 +50,8 @@ struct SecondTries: Sendable {
         self.salt = salt
     }
 
-    mutating func adopt(_ scope: ScopeOfTries) {
+    mutating func adopt(_ scope: ScopeOfTries, localDistance: UInt32?) {
+        drains.localDistance = localDistance
         patience.isShared = scope.isShared
         drains.chosen.adopt(scope)
     }

@@ -73,6 +73,24 @@ struct BankSampleTests {
         #expect(found == (rich == 1_000 ? ["true-refusals unknown"] : []))
     }
 
+    @Test("a load with local transfers has local races", arguments: [false, true])
+    func localRaces(lacksLock: Bool) throws {
+        let found = try objections(mix: "transfer=1,local=1") {
+            let isUnlocked = lacksLock && ($0.to - $0.from) % BankSource.stride == 0
+            return $0.settle(in: &$1, credit: isUnlocked ? $0.unlockedBalance - $1[$0.from] : 0)
+        }
+        #expect(found == (lacksLock ? ["no-overdraft violated"] : []))
+    }
+
+    @Test("a payment that skips the check after it has lost twice is a violation")
+    func lastRetry() throws {
+        let found = try objections {
+            let spent = $0.unlockedBalance - $1[$0.from]
+            return $0.settle(in: &$1, credit: spent == 2 * $0.amount ? spent : 0)
+        }
+        #expect(found == ["no-overdraft violated"])
+    }
+
     @Test("there is no pass without the tries")
     func untried() throws {
         #expect(try objections(lastWave: 0) { $0.settle(in: &$1) } == ["true-refusals unknown"])
