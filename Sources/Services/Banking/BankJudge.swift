@@ -337,6 +337,10 @@ extension BankJudge: DoubtingJudge {
         tries.idleWaves = refusals.secondTries.patience.idleWaves(before: wave)
         return tries
     }
+
+    package var noticeOfUndoing: String? { finalFunds.map(refusals.secondTries.noticeOfRefunds) }
+
+    package var warningOfLateTries: String? { isShared ? refusals.secondTries.warningOfUnanswered : nil }
 }
 
 extension BankJudge: ListingJudge {

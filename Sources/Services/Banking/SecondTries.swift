@@ -31,7 +31,6 @@ struct SecondTries: Sendable {
 
     /// The refunds may take as many again.
     static let mostWaves = 2_000
-    private static let mostListedBalances = 10_000
 
     private var doubted = DoubtedTransfers()
     private var drains: Drains
@@ -242,9 +241,24 @@ struct SecondTries: Sendable {
     /// What a user needs to pay the money back by hand.
     func balancesToRestore(after funds: FinalFunds) -> String {
         let changed = ledger.balances.filter { $0.value != funds.balances[Int($0.key)] }.keys
-        let accounts = ledger.unread.union(changed).sorted().prefix(Self.mostListedBalances)
-        let listed = accounts.map { "account \($0) had \(funds.balances[Int($0)])" }
-        return "at the end of the load, " + listed.joined(separator: ", ")
+        return funds.listing(ledger.unread.union(changed))
+    }
+
+    /// Lists each account that a try may touch, because some tries are still under way.
+    func noticeOfRefunds(after funds: FinalFunds) -> String {
+        let near = drains.chosen.turns(after: funds).flatMap { [$0 &- 1, $0, $0 + 1] }
+        let listing = funds.listing(Set(near.filter { $0 < funds.balances.count }))
+        return "\(listing)\npaying back the money that the check has moved; if you quit now, restore the balances above"
+    }
+
+    var warningOfUnanswered: String? {
+        let open = allAttempts.map { $0.transfer }.filter { $0.outcome == .indeterminate }
+        guard !open.isEmpty else { return nil }
+        let largest = open.sorted { $0.amount > $1.amount }.prefix(3)
+        let named = largest.map { "\($0.amount) from account \($0.from) to account \($0.to)" }
+        let more = open.count > named.count ? ["and \(open.count - named.count) more"] : []
+        return "transfers after the load got no answer, and may still move money: "
+            + (named + more).joined(separator: ", ")
     }
 
     /// Describes what the bank has failed to show; nil if all tries have succeeded.

@@ -12,7 +12,7 @@ struct BankDrainTests {
     /// The verdicts that aren't `correct`, after a load without a flaw.
     private func objections(
         accounts: Int = 5, opening: [Int64]? = nil, prefix: String = "run", aborts: Int = 0, lastWave: Int = .max,
-        outage: Range<Int> = 0..<0, inspect: ([JudgedProperty]) -> Void = { _ in },
+        outage: Range<Int> = 0..<0, inspect: ([JudgedProperty]) -> Void = { _ in }, ask: (BankJudge) -> Void = { _ in },
         _ bank: (AskedPayment, inout [Int64]) -> Completion<BankResult>
     ) throws
         -> [String]
@@ -41,6 +41,7 @@ struct BankDrainTests {
         judge.answerSecondTries(from: final, endingAt: lastWave, outage: outage, bank)
         let verdicts = judge.verdicts(budgetNanoseconds: .seconds(60))
         inspect(verdicts)
+        ask(judge)
         return verdicts.filter { !$0.verdict.isCorrect }.map { "\($0.property) \($0.verdict.word)" }
     }
 
@@ -183,6 +184,19 @@ struct BankDrainTests {
         let found = try objections(outage: 6..<1_000, inspect: { basis = $0[0].basis }, { $0.settle(in: &$1) })
         #expect(found == ["true-refusals unknown"])
         #expect(basis.contains("account 0 had 1000, account 1 had 1000"))
+    }
+
+    @Test("a user learns of transfers that may still happen, and of the balances", arguments: [false, true])
+    func unanswered(losesOne: Bool) throws {
+        var judge: BankJudge?
+        var asked = 0
+        func bank(_ payment: AskedPayment, _ balances: inout [Int64]) -> Completion<BankResult> {
+            asked += 1
+            return losesOne && asked == 1 ? .indeterminate(.timedOut) : payment.settle(in: &balances)
+        }
+        _ = try objections(accounts: 2, ask: { judge = $0 }, bank)
+        #expect(judge?.warningOfLateTries?.hasSuffix(": 501 from account 0 to account 1") == (losesOne ? true : nil))
+        #expect(judge?.noticeOfUndoing?.contains("account 0 had 1000, account 1 had 1000\n") == true)
     }
 
     @Test("an interruption isn't blamed on the bank")

@@ -194,12 +194,16 @@ final class TrialLoad: @unchecked Sendable {  // other threads only send orders
     }
 
     /// Ends the load. The first generator reads the final state once no other has anything under way.
-    func finish(insisting insists: Bool) {
+    func finish(insisting insists: Bool, _ interruption: Interruption) {
         if plan.generators > 1 {
             tell(.finish(first: false, insists: insists))
             _ = wait(for: .ended, until: .max, from: 1)
         }
         tell(.finish(first: true, insists: insists))
+        while !interruption.isRequested {
+            if wait(for: .ended, until: MonotonicClock.now() + .milliseconds(50)) { return }
+        }
+        if let notice = status().noticeOfUndoing { interruption.report(notice) }
         _ = wait(for: .ended, until: .max)
     }
 

@@ -293,8 +293,9 @@ extension ClusterTrial {
         let served = load.goOn(untilServed: waiting ? seen.neededAnswers : [:], environment.interruption)
         seen.load?.servedInOvertime = served
         seen.load?.overtimeNanoseconds = MonotonicClock.now() - windowEnd
-        load.finish(insisting: waiting && seen.needsFinalReads)
+        load.finish(insisting: waiting && seen.needsFinalReads, environment.interruption)
         let status = load.status()
+        if let warning = status.warningOfLateTries { seen.notes.append(warning) }
         seen.measured.serverErrors = status.serverErrors.isEmpty ? nil : status.serverErrors
         seen.load?.finalReads = status.lacksFinalState ? .unanswered : status.hasFinalReads ? .answered : .absent
         seen.load?.lacksRewrites = status.lacksRewrites

@@ -9,6 +9,7 @@ protocol AnyServiceSession: AnyObject {
     func prepare(_ part: ScriptRunner.Part) -> Int
     /// The client of a script's first operation. The following clients send the others.
     var firstScriptClient: Int { get set }
+    var doubtingJudge: (any DoubtingJudge)? { get }
     var latestTries: WaveOfTries { get }
     func sendScripted(_ place: Int, _ id: OperationID, at now: UInt64)
     /// Nil unless this generator puts a lock service's promise at stake in faults.

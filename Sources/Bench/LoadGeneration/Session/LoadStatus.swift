@@ -52,6 +52,9 @@ package struct LoadStatus: Sendable, Codable {
     package var overtime: [String: OvertimeCount] = [:]
     /// See ``FaultTarget/isServing``.
     package var isServing = false
+    /// For the next two, see ``DoubtingJudge``.
+    package var noticeOfUndoing: String?
+    package var warningOfLateTries: String?
 
     package mutating func add(_ other: LoadStatus) {
         (failure, obstacle) = (failure ?? other.failure, obstacle ?? other.obstacle)
@@ -70,6 +73,8 @@ package struct LoadStatus: Sendable, Codable {
         isServing = isServing || other.isServing
         heldAcross = heldAcross ?? other.heldAcross
         divergence = divergence ?? other.divergence
+        noticeOfUndoing = noticeOfUndoing ?? other.noticeOfUndoing
+        warningOfLateTries = warningOfLateTries ?? other.warningOfLateTries
         overtime.merge(other.overtime) { $0.adding($1) }
         ended += other.ended
         issued += other.issued
@@ -131,6 +136,8 @@ extension LoadSession {
             knowsWrites: service.knowsWrites,
             isStaking: stakes?.isPlacing(at: MonotonicClock.now()) == true || isDrainingUsers,
             heldAcross: stakes?.heldAcross, divergence: divergence, overtime: recorder.overtime ?? [:],
-            isServing: recorder.availability?.isServing == true)
+            isServing: recorder.availability?.isServing == true,
+            noticeOfUndoing: hasTriesToUndo ? service.doubtingJudge?.noticeOfUndoing : nil,
+            warningOfLateTries: phase == .ended ? service.doubtingJudge?.warningOfLateTries : nil)
     }
 }

@@ -281,11 +281,12 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         }
     }
 
+    var doubtingJudge: (any DoubtingJudge)? {
+        judged.lock.withLock { (triesPlanner ?? judged.judge) as? any DoubtingJudge }
+    }
+
     private func secondTries(inWave wave: Int, isEnding: Bool) -> [Operation] {
-        let tries = judged.lock.withLock {
-            ((triesPlanner ?? judged.judge) as? any DoubtingJudge)?.secondTries(inWave: wave, isEnding: isEnding)
-        }
-        latestTries = tries ?? WaveOfTries()
+        latestTries = doubtingJudge?.secondTries(inWave: wave, isEnding: isEnding) ?? WaveOfTries()
         return latestTries.operations.compactMap { $0 as? Operation }
     }
 

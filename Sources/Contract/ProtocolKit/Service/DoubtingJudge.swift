@@ -7,6 +7,12 @@ package protocol DoubtingJudge {
     ///
     /// - Parameter isEnding: whether time is short, so that earlier waves are only to be undone.
     func secondTries(inWave wave: Int, isEnding: Bool) -> WaveOfTries
+
+    /// Tells a user who has stopped the run what is being undone, and how to do that by hand.
+    var noticeOfUndoing: String? { get }
+
+    /// Names the tries that may still take effect on shared servers; nil if there are none.
+    var warningOfLateTries: String? { get }
 }
 
 package struct ScopeOfTries: Sendable {
