@@ -7,6 +7,7 @@ import Measurement
 import ProtocolKit
 import Records
 import Synchronization
+import UserText
 
 /// The examination of running servers: it looks at their members again and again, beside a light load.
 package struct HealthCheck {
@@ -58,6 +59,11 @@ package struct HealthCheck {
         if hashes { try inspector.allowFullHash() }
         let start = MonotonicClock.now()
         var history = MemberHistory(inspector.look(), at: start)
+        if let other = inspector.otherSystem {
+            throw ScenarioError(
+                "the servers of \(Printable.line(String(other.prefix(60)))) can't be examined; use run --connect",
+                at: .commandLine("--connect"))
+        }
         func look() {
             Pause.milliseconds(Self.pauseMilliseconds)
             let time = MonotonicClock.now()

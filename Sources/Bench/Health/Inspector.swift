@@ -13,6 +13,8 @@ package protocol Inspector: AnyObject, Sendable {
     var rules: HealthRules { get }
     /// Asks every member for its state, and times a read on it. It is cheap, and takes at most a few seconds.
     func look() -> ClusterLook
+    /// The system that the last look has found instead of this product; nil if there is none.
+    var otherSystem: String? { get }
     /// Judges what only this product has, such as its space and its settings. It is called before the load and after it.
     func findings(on look: ClusterLook) -> [HealthFinding]
     /// The things that ``findings(on:)`` had no way to judge, each in a few words.
@@ -27,6 +29,7 @@ package protocol Inspector: AnyObject, Sendable {
 
 extension Inspector {
     package var loadOptions: [String] { [] }
+    package var otherSystem: String? { nil }
 
     package func allowFullHash() throws {
         throw ScenarioError("\(rules.product) has no such hash; leave it out", at: .commandLine("--hash"))

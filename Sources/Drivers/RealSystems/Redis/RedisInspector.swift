@@ -42,6 +42,7 @@ final class RedisInspector: Inspector, @unchecked Sendable {  // one thread at a
     /// The Sentinels that have answered the last look.
     var watchers: [Sighting] = []
     var knowsRights = false
+    private(set) var otherSystem: String?
 
     init(_ servers: RedisNodes, _ survey: Survey) { (self.servers, self.survey) = (servers, survey) }
 
@@ -102,6 +103,8 @@ final class RedisInspector: Inspector, @unchecked Sendable {  // one thread at a
     func look() -> ClusterLook {
         let given = sight(survey.all.map(servers.node))
         let up = given.filter { $0.member.state == .up }
+        let ownNodes = up.filter { $0.facts["coordbench_wire_version"] != nil }
+        otherSystem = ownNodes.count == up.count ? ownNodes.first?.facts["system"] : nil
         mode = up.lazy.compactMap { Redis.Mode(rawValue: $0.facts["mode"] ?? "") }.first ?? .single
         if !up.isEmpty, mode != .sentinel, !wantsLogin {
             // The user's login may see less than the default user.

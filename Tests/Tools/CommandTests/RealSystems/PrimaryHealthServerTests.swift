@@ -6,6 +6,14 @@ import Tier
     "doctor on Redis and PostgreSQL", .needs("redis-server", "postgresql"), .slow, .takingTurns, .serialized,
     .timeLimit(.minutes(20)))
 struct PrimaryHealthServerTests {
+    @Test("our own nodes aren't taken for Redis")
+    func ownNodes() async throws {
+        try await ServedCluster.withNodes(["2pc", "--durability", "memory", "--isolation", "shared"]) { nodes, _ in
+            let result = try await Command.run(["doctor", "--connect", nodes.map(\.address).joined(separator: ",")])
+            result.expect(status: 64, error: "the servers of 2pc can't be examined")
+        }
+    }
+
     @Test(
         "Redis with a replica that lags or is down, without syncs, slow, nearly full, and without the replicas it needs"
     )
