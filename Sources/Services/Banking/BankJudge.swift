@@ -45,6 +45,7 @@ public struct BankJudge: HistoryJudge {
     /// Nil unless the history needs second tries.
     private var scope: ScopeOfTries?
     private var leastAuditedTotal = Int64.max
+    private var greatestAuditedTotal = Int64.min
 
     public init(options: WorkloadOptions, promise: TransactionPromise) {
         self.promise = promise
@@ -113,6 +114,7 @@ public struct BankJudge: HistoryJudge {
             audits.append(audit)
             halfDone.audit(total)
             leastAuditedTotal = min(leastAuditedTotal, total)
+            greatestAuditedTotal = max(greatestAuditedTotal, total)
         case (.balances(let first, _), .answered(.values(let values))):
             others += 1
             finalRead = (user, sent, received)
@@ -141,6 +143,13 @@ public struct BankJudge: HistoryJudge {
     }
 
     private var isShared: Bool { scope?.isShared == true }
+
+    /// Whether an audit has shown that a foreign bank credits the payee of an overdraft.
+    ///
+    /// Its compensations may overdraw a payee who has spent the money. No try tests that, as it would park an honest saga.
+    private var hidesCompensations: Bool {
+        scope != nil && greatestAuditedTotal > balances.reduce(0, &+) &+ BankOperation.amountLimit / 2
+    }
 
     private var isBeforeLoad: Bool { transfers.isEmpty && dropped.transfers == 0 }
 
@@ -284,7 +293,9 @@ public struct BankJudge: HistoryJudge {
         var funds = funds
         funds.check(among: atomic.transfers.dropFirst(settledTransfers))
         let ofOverdrafts = funds.verdict(
-            final: self.final, late: refusals.secondTries.overdraft, trustsAnswers: atomicVerdict.isCorrect)
+            final: self.final, late: refusals.secondTries.overdraft,
+            isFullyTested: !refusals.secondTries.lackRivals && !hidesCompensations,
+            trustsAnswers: atomicVerdict.isCorrect)
         if isShared, atomicVerdict.isViolated {
             atomicVerdict = atomicVerdict.adding("check that nobody else used the accounts 0 to \(accounts - 1)")
         }

@@ -65,6 +65,9 @@ struct SecondTries: Sendable {
     /// The accounts that have paid or tried to.
     var payers: Int { attempts.count }
 
+    /// Whether all races went through one client. A server may then have done their payments in turn.
+    var lackRivals: Bool { Set(allAttempts.filter { $0.key.purpose == .race }.map { $0.transfer.client }).count == 1 }
+
     var haveBegun: Bool { !attempts.isEmpty }
 
     /// - Parameter reason: nil unless the bank has answered with an abort.

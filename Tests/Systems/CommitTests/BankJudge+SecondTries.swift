@@ -27,7 +27,7 @@ struct AskedPayment {
 extension BankJudge {
     /// Answers each wave backwards, so that the judge can't rely on an order. A wave takes a second.
     mutating func answerSecondTries(
-        from final: [Int64], endingAt lastWave: Int = .max, outage: Range<Int> = 0..<0,
+        from final: [Int64], endingAt lastWave: Int = .max, outage: Range<Int> = 0..<0, clients: Int = 4,
         _ bank: (AskedPayment, inout [Int64]) -> Completion<BankResult>
     ) {
         var balances = final
@@ -38,7 +38,7 @@ extension BankJudge {
             let operations = tries.operations.compactMap { $0 as? BankOperation }
             if operations.isEmpty { return }
             if outage.contains(wave) { #expect(tries.idleWaves >= min(wave - outage.lowerBound, 1)) }
-            for operation in operations.reversed() {
+            for (place, operation) in operations.enumerated().reversed() {
                 var end = Completion<BankResult>.failed(.rejected)
                 switch operation {
                 case _ where outage.contains(wave): break
@@ -53,7 +53,9 @@ extension BankJudge {
                 default: Issue.record("\(operation) is no second try")
                 }
                 let time = UInt64.seconds(6 + UInt64(wave))
-                record(client: 0, user: 0, note: operation, completion: end, sent: time, received: time + .seconds(1))
+                record(
+                    client: place % clients, user: place % clients, note: operation, completion: end, sent: time,
+                    received: time + .seconds(1))
             }
         }
     }

@@ -91,6 +91,28 @@ struct BankSampleTests {
         #expect(found == ["no-overdraft violated"])
     }
 
+    @Test(
+        "no-overdraft isn't named with one client, or if payees are credited first", arguments: [1, 2], [false, true])
+    func untested(clients: Int, creditsFirst: Bool) throws {
+        var judge = BankJudge(
+            options: WorkloadOptions(mix: try OperationMix(parsing: "transfer"), keyCount: 2),
+            promise: TransactionPromise(atomicity: .compensated, isolation: .readUncommitted))
+        judge.expectSecondTries(ScopeOfTries(isShared: true, isSample: true))
+        let history: [(BankOperation, BankResult)] = [
+            (.open(first: 0, count: 2, balance: 1_000), .committed),
+            (.transfer(id: 1, from: 0, to: 1, amount: 5), .committed),
+            (.transfer(id: 2, from: 0, to: 1, amount: 1 << 32), .aborted(.insufficientFunds)),
+            (.audit, .values([creditsFirst ? 2_000 + 1 << 32 : 2_005])),
+            (.balances(first: 0, count: 2), .values([995, 1_005])),
+        ]
+        for (operation, result) in history {
+            judge.record(client: 0, user: 0, note: operation, completion: .answered(result), sent: 0, received: 0)
+        }
+        judge.answerSecondTries(from: [995, 1_005], clients: clients) { $0.settle(in: &$1) }
+        let correct = judge.verdicts(budgetNanoseconds: .seconds(60)).filter(\.verdict.isCorrect).map(\.property)
+        #expect(correct == (clients == 1 || creditsFirst ? ["compensated"] : ["compensated", "no-overdraft"]))
+    }
+
     @Test("there is no pass without the tries")
     func untried() throws {
         #expect(try objections(lastWave: 0) { $0.settle(in: &$1) } == ["true-refusals unknown"])
