@@ -144,11 +144,13 @@ public struct BankJudge: HistoryJudge {
 
     private var isShared: Bool { scope?.isShared == true }
 
-    /// Whether an audit has shown that a foreign bank credits the payee of an overdraft.
+    /// Whether a foreign bank credits the payee of an overdraft, by its promise or by an audit.
     ///
-    /// Its compensations may overdraw a payee who has spent the money. No try tests that, as it would park an honest saga.
-    private var hidesCompensations: Bool {
-        scope != nil && greatestAuditedTotal > balances.reduce(0, &+) &+ BankOperation.amountLimit / 2
+    /// Its compensations may overdraw a payee who has spent the money. ``Lures`` would park an honest saga of this kind.
+    private var creditsPayeesFirst: Bool {
+        guard scope != nil, promise.atomicity == .compensated else { return false }
+        return promise.creditsPayeesFirst
+            || greatestAuditedTotal > balances.reduce(0, &+) &+ BankOperation.amountLimit / 2
     }
 
     private var isBeforeLoad: Bool { transfers.isEmpty && dropped.transfers == 0 }
@@ -292,9 +294,10 @@ public struct BankJudge: HistoryJudge {
         }
         var funds = funds
         funds.check(among: atomic.transfers.dropFirst(settledTransfers))
+        funds.creditsPayeesFirst = creditsPayeesFirst
         let ofOverdrafts = funds.verdict(
             final: self.final, late: refusals.secondTries.overdraft,
-            isFullyTested: !refusals.secondTries.lackRivals && !hidesCompensations,
+            isFullyTested: !refusals.secondTries.lackRivals,
             trustsAnswers: atomicVerdict.isCorrect)
         if isShared, atomicVerdict.isViolated {
             atomicVerdict = atomicVerdict.adding("check that nobody else used the accounts 0 to \(accounts - 1)")
@@ -344,8 +347,10 @@ extension BankJudge: DoubtingJudge {
 
     package func secondTries(inWave wave: Int, isEnding: Bool) -> WaveOfTries {
         guard scope != nil, let finalFunds else { return WaveOfTries() }
-        var tries = refusals.secondTries.operations(inWave: wave, after: finalFunds, isEnding: isEnding)
-        tries.idleWaves = refusals.secondTries.patience.idleWaves(before: wave)
+        var planner = refusals.secondTries
+        planner.lures.areWanted = !creditsPayeesFirst
+        var tries = planner.operations(inWave: wave, after: finalFunds, isEnding: isEnding)
+        tries.idleWaves = planner.patience.idleWaves(before: wave)
         return tries
     }
 

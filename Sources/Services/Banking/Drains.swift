@@ -105,8 +105,9 @@ struct Drains: Sendable {
                 let amount = money / (lacksEvidence || goesOn ? 2 : 3) + 1
                 return race(inTurn: turn, for: amount, mayBeLocal: !lacksEvidence && own.answered % 2 == 0)
             }
+            // The first attempt may conflict with its lure.
             let needsOverdraft =
-                namesLackOfFunds ? !refused.contains(turn) : overdrafts[turn, default: 0] < blindOverdrafts
+                namesLackOfFunds ? !refused.contains(turn) : overdrafts[turn, default: 0] <= blindOverdrafts
             if needsOverdraft, money < piece.largest {
                 return SecondTry(key: .init(.overdraft, turn), from: from, to: to, amount: money + 1)
             }
@@ -129,8 +130,8 @@ struct Drains: Sendable {
 
     /// The first account whose turn would need too large or too many transfers.
     func tooRichAccount(after funds: FinalFunds, balance: (UInt32) -> Int64) -> UInt32? {
-        chosen.turns(after: funds).first { !ended.contains($0) && isTooRich($0, balance) }.map(
-            chosen.account(withTurn:))
+        let turn = chosen.turns(after: funds).first { !ended.contains($0) && isTooRich($0, balance) }
+        return turn.map(chosen.account(withTurn:))
     }
 
     private func isTooRich(_ turn: UInt32, _ balance: (UInt32) -> Int64) -> Bool {

@@ -20,6 +20,7 @@ struct FundsEvidence: Sendable {
     private var ceilings: BalanceCeilings
     /// A saga may credit the payee first, and wait until it can take that back. So these only raise a doubt.
     private var doubtingCeilings: BalanceCeilings?
+    var creditsPayeesFirst = false
 
     init(opening: [Int64], promise: TransactionPromise) {
         let compensates = promise.atomicity == .compensated
@@ -66,6 +67,9 @@ struct FundsEvidence: Sendable {
         } else if trustsAnswers, let account = doubtingCeilings?.overdrawnAccount {
             verdict = .unknown(
                 reason: "account \(account) was overdrawn for a while, or spent the money of an aborted transfer")
+        } else if creditsPayeesFirst {
+            verdict = .unknown(
+                reason: "payees get money before the payer's funds are checked, so taking it back may overdraw them")
         } else if let account = debts.keys.min() {
             verdict = .unknown(reason: "account \(account) was below zero before the load")
         } else if refused > 0, hasCommitted, isFullyTested {

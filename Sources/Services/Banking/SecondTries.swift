@@ -38,6 +38,7 @@ struct SecondTries: Sendable {
     /// By payer.
     private var attempts: [UInt32: [Attempt]] = [:]
     private(set) var patience = Patience()
+    var lures = Lures()
     private var refunds = Refunds()
     private var isRefunding = false
     /// Whether the refunds began while the tries still got further.
@@ -58,6 +59,7 @@ struct SecondTries: Sendable {
     /// Takes a transfer of the load.
     mutating func note(_ transfer: TransferRecord, abortedFor reason: AbortReason?) {
         drains.note(transfer, isRefused: reason == .insufficientFunds)
+        if transfer.outcome == .aborted, reason != .insufficientFunds { lures.expectsAborts = true }
         guard !drains.chosen.isSample, transfer.outcome != .committed, reason != .noSuchAccount else { return }
         if reason == .insufficientFunds { doubted.note(refusal: transfer) } else { doubted.note(abort: transfer) }
     }
@@ -77,8 +79,9 @@ struct SecondTries: Sendable {
         patience.note(time: transfer.invokedNanoseconds, isTrouble: reason != .insufficientFunds)
         ledger.record(transfer)
         refunds.record(transfer, for: attempt.key.purpose)
+        lures.record(transfer, at: attempt.key)
         switch attempt.key.purpose {
-        case .repetition, .funding: break
+        case .repetition, .funding, .lure, .relay: break
         case .race:
             let isProgress = drains.record(race: transfer, abortedFor: reason, inTurn: attempt.key.number)
             if isProgress { patience.noteProgress(inWave: attempt.wave) }
@@ -122,10 +125,14 @@ struct SecondTries: Sendable {
 
     func operations(inWave wave: Int, after funds: FinalFunds, isEnding: Bool) -> WaveOfTries {
         guard wave < 2 * Self.mostWaves, !patience.givesUpReads else { return WaveOfTries() }
+        if patience.hasFailedReads, wave % 2 == 0, !lures.repayments.isEmpty {
+            let repayments = lures.repayments.flatMap { $0.operations(inWave: UInt16(wave), salt: salt) }
+            return WaveOfTries(repayments)
+        }
         guard ledger.unread.isEmpty else { return WaveOfTries(reads(among: UInt32(funds.balances.count))) }
         let tries = tries(inWave: wave, after: funds, isEnding: isEnding || wave >= Self.mostWaves)
         let operations = tries.flatMap { $0.operations(inWave: UInt16(wave), salt: salt) }
-        return WaveOfTries(operations, hasRaces: operations.count > tries.count)
+        return WaveOfTries(operations, hasRaces: tries.contains { [.race, .lure].contains($0.key.purpose) })
     }
 
     private func tries(inWave wave: Int, after funds: FinalFunds, isEnding: Bool) -> [SecondTry] {
@@ -133,8 +140,13 @@ struct SecondTries: Sendable {
         let isStalled = patience.isStalled(inWave: wave)
         if isRefunding { return isStalled && !patience.awaitsRecovery ? [] : nextRefunds(after: funds) }
         let isViolated = falseRefusal(after: funds) != nil || wrongBalance(after: funds) != nil || ledger.hasOverdraft
-        let open = isStalled || isViolated || isEnding ? [] : nextTries(after: funds)
-        return open.isEmpty ? nextRefunds(after: funds) : open
+        guard !isStalled, !isViolated, !isEnding, lures.taken.isEmpty else { return nextRefunds(after: funds) }
+        let balance = { ledger.balance(of: $0, after: funds) }
+        let open = lures.added(to: nextTries(after: funds), balance: balance)
+        guard open.isEmpty else { return open }
+        let odd = drains.chosen.turns(after: funds).filter { $0 % 2 == 1 && $0 < funds.balances.count }
+        let relays = lures.relays(by: odd, balance: balance)
+        return relays.isEmpty ? nextRefunds(after: funds) : relays
     }
 
     private func reads(among accounts: UInt32) -> [BankOperation] {
@@ -226,9 +238,12 @@ struct SecondTries: Sendable {
         let last = own.filter { $0.wave == own.last?.wave }
         let paid = last.count { $0.transfer.outcome == .committed }
         let cause = paid > 1 ? "by \(paid) payments at the same time" : "after the load"
+        let lure = allAttempts.filter {
+            $0.key.purpose == .lure && $0.transfer.to == account && $0.wave == last.last?.wave
+        }
         return Counterexample(
             summary: "overdraft: account \(account) fell to \(balance) \(cause)",
-            events: last.map { $0.transfer.outcome == .committed ? $0.event.asOffender : $0.event })
+            events: (lure + last).map { $0.transfer.outcome == .committed ? $0.event.asOffender : $0.event })
     }
 
     /// Says which money is still to be paid back; nil if none is.
@@ -269,6 +284,9 @@ struct SecondTries: Sendable {
         // A violation of another property has ended the tries.
         guard !ledger.hasOverdraft, wrongBalance(after: funds) == nil else { return nil }
         guard funds.balances.allSatisfy({ $0 >= 0 }) else { return nil }
+        if let payment = lures.taken.first {
+            return "after the load, account \(payment.from) spent the money of a transfer that didn't commit"
+        }
         if drains.chosen.isSample, drains.chosen.turns(after: funds).isEmpty {
             return
                 "the funds weren't tested, because accounts with over \(DrainedAccounts.richestOfSample) are spared; "

@@ -7,7 +7,7 @@ import Verification
 /// a bank may refuse ids that are 64 behind the newest. A try's copies differ in the lowest bits of both halves, because
 /// a bank may pick a worker by either.
 struct SecondTry: Sendable {
-    enum Purpose: UInt8 { case repetition, overdraft, drain, funding, refund, race }
+    enum Purpose: UInt8 { case repetition, overdraft, drain, funding, refund, race, lure, relay }
 
     /// What all attempts at one try share.
     struct Key: Hashable {

@@ -31,6 +31,8 @@ public struct TransactionPromise: ServicePromise {
     public var isolation: Isolation
     /// Whether a database holds each new balance against a constraint of ours. Any refused overdraft then tests it.
     let hasBalanceConstraint: Bool
+    /// Whether payees may spend money before the payer's funds are checked.
+    package var creditsPayeesFirst = false
 
     package init(atomicity: Atomicity, isolation: Isolation, hasBalanceConstraint: Bool = false) {
         self.atomicity = atomicity

@@ -12,7 +12,8 @@ struct BankDrainTests {
     /// The verdicts that aren't `correct`, after a load without a flaw.
     private func objections(
         accounts: Int = 5, opening: [Int64]? = nil, prefix: String = "run", aborts: Int = 0, lastWave: Int = .max,
-        outage: Range<Int> = 0..<0, inspect: ([JudgedProperty]) -> Void = { _ in }, ask: (BankJudge) -> Void = { _ in },
+        outage: Range<Int> = 0..<0, hidesDebts: Bool = false, inspect: ([JudgedProperty]) -> Void = { _ in },
+        ask: (BankJudge) -> Void = { _ in },
         _ bank: (AskedPayment, inout [Int64]) -> Completion<BankResult>
     ) throws
         -> [String]
@@ -38,7 +39,7 @@ struct BankDrainTests {
             record(.transfer(id: UInt64(accounts + number), from: 0, to: 1, amount: 1), .aborted(.lockConflict))
         }
         record(.balances(first: 0, count: count), .values(final))
-        judge.answerSecondTries(from: final, endingAt: lastWave, outage: outage, bank)
+        judge.answerSecondTries(from: final, endingAt: lastWave, outage: outage, hidesDebts: hidesDebts, bank)
         let verdicts = judge.verdicts(budgetNanoseconds: .seconds(60))
         inspect(verdicts)
         ask(judge)
@@ -199,6 +200,31 @@ struct BankDrainTests {
         #expect(judge?.noticeOfUndoing?.contains("account 0 had 1000, account 1 had 1000\n") == true)
     }
 
+    @Test(
+        "spending money that is only on its way is no pass, and a saga that waits gets it back",
+        arguments: [false, true])
+    func lure(waits: Bool) throws {
+        var left: [Int64] = []
+        let found = try objections(accounts: 8, hidesDebts: waits) { payment, balances in
+            defer { left = balances }
+            return payment.settle(in: &balances, credit: payment.hasIncoming && payment.purpose != .lure ? 1 : 0)
+        }
+        #expect(found == [waits ? "true-refusals unknown" : "no-overdraft violated"])
+        #expect(left.allSatisfy { $0 == 1_000 })
+    }
+
+    @Test("spending a funded credit that then aborts is a violation", arguments: [Int64(0), 1])
+    func relay(credit: Int64) throws {
+        var lures = 0
+        let found = try objections(accounts: 8, aborts: 1) { payment, balances in
+            let isFundedLure = payment.purpose == .lure && payment.amount == 1
+            if isFundedLure { lures += 1 }
+            if isFundedLure, lures == 7 { return conflict }
+            return payment.settle(in: &balances, credit: payment.purpose == .relay && payment.hasIncoming ? credit : 0)
+        }
+        #expect(found == (credit == 0 ? [] : ["no-overdraft violated"]))
+    }
+
     @Test("an interruption isn't blamed on the bank")
     func interruption() throws {
         var last: Verdict?
@@ -235,7 +261,7 @@ struct BankDrainTests {
     func payeeLock(account: Int) throws {
         var payees: Set<Int> = []
         let found = try objections { payment, balances in
-            let overlaps = payment.from == account && payees.insert(payment.to).inserted
+            let overlaps = payment.purpose == .race && payment.from == account && payees.insert(payment.to).inserted
             return payment.settle(in: &balances, credit: overlaps ? payment.unlockedBalance - balances[account] : 0)
         }
         #expect(found == ["no-overdraft violated"])

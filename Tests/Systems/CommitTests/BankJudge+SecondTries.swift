@@ -11,6 +11,8 @@ struct AskedPayment {
     let id: UInt64
     /// What a check of funds without a lock finds: in a race, the payer's balance before the wave.
     let unlockedBalance: Int64
+    /// Whether a transfer to the payer is under way at the same time.
+    let hasIncoming: Bool
 
     var purpose: SecondTry.Purpose? { SecondTry.purpose(ofID: id) }
     var isRefund: Bool { purpose == .refund }
@@ -28,6 +30,7 @@ extension BankJudge {
     /// Answers each wave backwards, so that the judge can't rely on an order. A wave takes a second.
     mutating func answerSecondTries(
         from final: [Int64], endingAt lastWave: Int = .max, outage: Range<Int> = 0..<0, clients: Int = 4,
+        hidesDebts: Bool = false,
         _ bank: (AskedPayment, inout [Int64]) -> Completion<BankResult>
     ) {
         var balances = final
@@ -38,6 +41,8 @@ extension BankJudge {
             let operations = tries.operations.compactMap { $0 as? BankOperation }
             if operations.isEmpty { return }
             if outage.contains(wave) { #expect(tries.idleWaves >= min(wave - outage.lowerBound, 1)) }
+            var payees: Set<UInt32> = []
+            for case .transfer(_, _, let to, _, _) in operations { payees.insert(to) }
             for (place, operation) in operations.enumerated().reversed() {
                 var end = Completion<BankResult>.failed(.rejected)
                 switch operation {
@@ -46,8 +51,10 @@ extension BankJudge {
                     #expect(ids.insert(id).inserted)
                     let seen = (tries.hasRaces ? before : balances)[Int(from)]
                     let payment = AskedPayment(
-                        from: Int(from), to: Int(to), amount: amount, id: id, unlockedBalance: seen)
+                        from: Int(from), to: Int(to), amount: amount, id: id, unlockedBalance: seen,
+                        hasIncoming: tries.hasRaces && payees.contains(from))
                     end = bank(payment, &balances)
+                case .balances where hidesDebts && balances.contains { $0 < 0 }: break
                 case .balances(let first, let count):
                     end = .answered(.values(Array(balances[Int(first)..<Int(first + count)])))
                 default: Issue.record("\(operation) is no second try")

@@ -92,7 +92,7 @@ struct BankSampleTests {
     }
 
     @Test(
-        "no-overdraft isn't named with one client, or if payees are credited first", arguments: [1, 2], [false, true])
+        "no-overdraft doesn't hold with one client, or if payees are credited first", arguments: [1, 2], [false, true])
     func untested(clients: Int, creditsFirst: Bool) throws {
         var judge = BankJudge(
             options: WorkloadOptions(mix: try OperationMix(parsing: "transfer"), keyCount: 2),
@@ -108,9 +108,12 @@ struct BankSampleTests {
         for (operation, result) in history {
             judge.record(client: 0, user: 0, note: operation, completion: .answered(result), sent: 0, received: 0)
         }
-        judge.answerSecondTries(from: [995, 1_005], clients: clients) { $0.settle(in: &$1) }
-        let correct = judge.verdicts(budgetNanoseconds: .seconds(60)).filter(\.verdict.isCorrect).map(\.property)
-        #expect(correct == (clients == 1 || creditsFirst ? ["compensated"] : ["compensated", "no-overdraft"]))
+        judge.answerSecondTries(from: [995, 1_005], clients: clients) {
+            #expect(!creditsFirst || $0.purpose != .lure)
+            return $0.settle(in: &$1)
+        }
+        let found = judge.verdicts(budgetNanoseconds: .seconds(60)).first { $0.property == "no-overdraft" }
+        #expect(found?.verdict.word == (creditsFirst ? "unknown" : clients == 1 ? nil : "correct"))
     }
 
     @Test("there is no pass without the tries")

@@ -37,6 +37,13 @@ public struct SagaSystem: BankSystem {
         settings = try SagaOptions(options, mutation: mutation, for: Self.descriptor)
     }
 
+    /// A saga that can't be finished is compensated. Others see its intermediate states.
+    public var promise: TransactionPromise {
+        var promise = TransactionPromise(atomicity: .compensated, isolation: .readUncommitted)
+        promise.creditsPayeesFirst = !settings.beginsWithPayer
+        return promise
+    }
+
     /// The coordinator (node 0) or a participant.
     public func makeNode(_ id: NodeID, members: [NodeID]) -> Saga {
         let sharding = Sharding(participants: members.count - 1)

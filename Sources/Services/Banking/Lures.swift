@@ -1,0 +1,86 @@
+import ProtocolKit
+import Verification
+
+/// Tests whether an account can spend the money of a transfer that will abort.
+///
+/// While it first asks to pay 1 more than it has, its neighbour sends it more than both have: a *lure*.
+///
+/// A bank may pass on only money that the payer has, and then abort for another reason. So after the ``Drains``,
+/// accounts ask to *relay* lures of 1, until enough of those have aborted.
+struct Lures: Sendable {
+    private static let dueAborts = 20
+    private static let mostRelayWaves = 128
+    private static let longestRelaying = UInt64.seconds(5)
+
+    var areWanted = true
+    /// Whether the load has had aborts for another reason than a lack of funds.
+    var expectsAborts = false
+    private var aborts = 0
+    private var firstRelay: TransferRecord?
+    private var hasRelayedEnough = false
+    /// The next three are by the number of the turn. This has the wave of each lure that didn't commit.
+    private var waves: [UInt32: Int] = [:]
+    private var asked: Set<UInt32> = []
+    private var paid: [UInt32: TransferRecord] = [:]
+    /// The accounts that have got money back since.
+    private var repaid: Set<UInt32> = []
+
+    mutating func record(_ attempt: TransferRecord, at key: SecondTry.Key) {
+        let isCommitted = attempt.outcome == .committed
+        switch key.purpose {
+        case .lure where attempt.amount == 1:
+            guard attempt.outcome == .aborted else { return }
+            aborts += 1
+            waves[key.number] = SecondTry.wave(of: attempt)
+        case .relay:
+            let first = firstRelay ?? attempt
+            firstRelay = first
+            let isLate = attempt.invokedNanoseconds > first.invokedNanoseconds + Self.longestRelaying
+            hasRelayedEnough = isLate || SecondTry.wave(of: attempt) >= SecondTry.wave(of: first) + Self.mostRelayWaves
+            if isCommitted { paid[key.number] = attempt }
+        case .lure where !isCommitted: waves[key.number] = SecondTry.wave(of: attempt)
+        case .overdraft:
+            asked.insert(key.number)
+            if isCommitted { paid[key.number] = attempt }
+        case .refund where isCommitted: repaid.insert(attempt.to)
+        default: break
+        }
+    }
+
+    /// A neighbour that a race may pay meanwhile sends none, because it might then afford it.
+    func added(to tries: [SecondTry], balance: (UInt32) -> Int64) -> [SecondTry] {
+        guard areWanted else { return tries }
+        let payees = Set(tries.compactMap { $0.otherPayee })
+        return tries.flatMap { own -> [SecondTry] in
+            let turn = own.key.number
+            guard own.key.purpose == .overdraft, !asked.contains(turn), !payees.contains(own.to) else { return [own] }
+            let amount = balance(own.to) + own.amount + 1
+            guard amount <= BankOperation.amountLimit else { return [own] }
+            return [SecondTry(key: .init(.lure, turn), from: own.to, to: own.from, amount: amount), own]
+        }
+    }
+
+    /// - Parameter accounts: odd ones, which the drains leave poor.
+    func relays(by accounts: [UInt32], balance: (UInt32) -> Int64) -> [SecondTry] {
+        guard areWanted, expectsAborts, aborts < Self.dueAborts, !hasRelayedEnough else { return [] }
+        let able = accounts.filter { balance($0 - 1) > 0 && balance($0) < BankOperation.amountLimit }
+        return able.flatMap { account in
+            [
+                SecondTry(key: .init(.lure, account), from: account - 1, to: account, amount: 1),
+                SecondTry(key: .init(.relay, account), from: account, to: account - 1, amount: balance(account) + 1),
+            ]
+        }
+    }
+
+    /// The payments that committed beside a lure that didn't.
+    var taken: [TransferRecord] {
+        paid.filter { waves[$0.key] == SecondTry.wave(of: $0.value) }.values.sorted { $0.from < $1.from }
+    }
+
+    /// A saga may be unable to take a lure back, and to answer `balances`, until these have committed.
+    var repayments: [SecondTry] {
+        taken.filter { !repaid.contains($0.from) }.map {
+            SecondTry(key: .init(.refund, min($0.from, $0.to)), from: $0.to, to: $0.from, amount: 1)
+        }
+    }
+}
