@@ -506,7 +506,8 @@ let package = Package(
                 "Tier", "Torture", "UserText", "Verification", "Workload", .product(name: "Yams", package: "Yams"),
             ], path: "Tests/Tools/CommandTests",
             exclude: [
-                "first_screen.py", "Lies/products", "OwnSystems/replicas.py", "OwnSystems/store.py",
+                "first_screen.py", "Lies/products", "Lies/small_bank.py", "OwnSystems/replicas.py",
+                "OwnSystems/store.py",
                 "OwnSystems/dirty.py", "OwnSystems/durable.py", "OwnSystems/forwarder.py", "OwnSystems/libraries.py",
                 "OwnSystems/small_http.py",
                 "RealSystems/bystander.py", "RealSystems/slow_link.py", "RealSystems/small_store.py",

@@ -296,9 +296,7 @@ public struct BankJudge: HistoryJudge {
         funds.check(among: atomic.transfers.dropFirst(settledTransfers))
         funds.creditsPayeesFirst = creditsPayeesFirst
         let ofOverdrafts = funds.verdict(
-            final: self.final, late: refusals.secondTries.overdraft,
-            isFullyTested: !refusals.secondTries.lackRivals,
-            trustsAnswers: atomicVerdict.isCorrect)
+            final: self.final, late: refusals.secondTries.overdraft, trustsAnswers: atomicVerdict.isCorrect)
         if isShared, atomicVerdict.isViolated {
             atomicVerdict = atomicVerdict.adding("check that nobody else used the accounts 0 to \(accounts - 1)")
         }
@@ -344,6 +342,10 @@ extension BankJudge: DoubtingJudge {
         self.scope = scope
         refusals.secondTries.adopt(scope, localDistance: localDistance)
     }
+
+    package var harmlessRead: any Sendable { BankOperation.balances(first: 0, count: 1) }
+
+    package mutating func noteObstacleToTries(_ reason: String) { refusals.secondTries.obstacle = reason }
 
     package func secondTries(inWave wave: Int, isEnding: Bool) -> WaveOfTries {
         guard scope != nil, let finalFunds else { return WaveOfTries() }

@@ -49,9 +49,8 @@ struct FundsEvidence: Sendable {
     ///
     /// - Parameters:
     ///   - late: an overdraft by the ``SecondTries``.
-    ///   - isFullyTested: false if the run couldn't show some kind of overdraft.
     ///   - trustsAnswers: whether the final balances agree with the answers, on which the ceilings rest.
-    func verdict(final: [Int64?], late: Counterexample?, isFullyTested: Bool, trustsAnswers: Bool) -> JudgedProperty? {
+    func verdict(final: [Int64?], late: Counterexample?, trustsAnswers: Bool) -> JudgedProperty? {
         let overdrawn = final.indices.filter { final[$0] ?? 0 < debts[$0, default: 0] }
         let verdict: Verdict
         if let transfer = firstPaid {
@@ -72,7 +71,7 @@ struct FundsEvidence: Sendable {
                 reason: "payees get money before the payer's funds are checked, so taking it back may overdraw them")
         } else if let account = debts.keys.min() {
             verdict = .unknown(reason: "account \(account) was below zero before the load")
-        } else if refused > 0, hasCommitted, isFullyTested {
+        } else if refused > 0, hasCommitted {
             verdict = .correct
         } else {
             return nil

@@ -39,6 +39,8 @@ struct SecondTries: Sendable {
     private var attempts: [UInt32: [Attempt]] = [:]
     private(set) var patience = Patience()
     var lures = Lures()
+    /// Why no try was sent.
+    var obstacle: String?
     private var refunds = Refunds()
     private var isRefunding = false
     /// Whether the refunds began while the tries still got further.
@@ -66,9 +68,6 @@ struct SecondTries: Sendable {
 
     /// The accounts that have paid or tried to.
     var payers: Int { attempts.count }
-
-    /// Whether all races went through one client. A server may then have done their payments in turn.
-    var lackRivals: Bool { Set(allAttempts.filter { $0.key.purpose == .race }.map { $0.transfer.client }).count == 1 }
 
     var haveBegun: Bool { !attempts.isEmpty }
 
@@ -281,6 +280,7 @@ struct SecondTries: Sendable {
 
     /// Describes what the bank has failed to show; nil if all tries have succeeded.
     func doubt(after funds: FinalFunds) -> String? {
+        if let obstacle { return obstacle }
         // A violation of another property has ended the tries.
         guard !ledger.hasOverdraft, wrongBalance(after: funds) == nil else { return nil }
         guard funds.balances.allSatisfy({ $0 >= 0 }) else { return nil }

@@ -29,8 +29,7 @@ struct AskedPayment {
 extension BankJudge {
     /// Answers each wave backwards, so that the judge can't rely on an order. A wave takes a second.
     mutating func answerSecondTries(
-        from final: [Int64], endingAt lastWave: Int = .max, outage: Range<Int> = 0..<0, clients: Int = 4,
-        hidesDebts: Bool = false,
+        from final: [Int64], endingAt lastWave: Int = .max, outage: Range<Int> = 0..<0, hidesDebts: Bool = false,
         _ bank: (AskedPayment, inout [Int64]) -> Completion<BankResult>
     ) {
         var balances = final
@@ -61,7 +60,7 @@ extension BankJudge {
                 }
                 let time = UInt64.seconds(6 + UInt64(wave))
                 record(
-                    client: place % clients, user: place % clients, note: operation, completion: end, sent: time,
+                    client: place % 4, user: place % 4, note: operation, completion: end, sent: time,
                     received: time + .seconds(1))
             }
         }

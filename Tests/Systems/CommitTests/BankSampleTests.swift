@@ -91,9 +91,8 @@ struct BankSampleTests {
         #expect(found == ["no-overdraft violated"])
     }
 
-    @Test(
-        "no-overdraft doesn't hold with one client, or if payees are credited first", arguments: [1, 2], [false, true])
-    func untested(clients: Int, creditsFirst: Bool) throws {
+    @Test("no-overdraft doesn't hold if payees are credited first", arguments: [false, true])
+    func untested(creditsFirst: Bool) throws {
         var judge = BankJudge(
             options: WorkloadOptions(mix: try OperationMix(parsing: "transfer"), keyCount: 2),
             promise: TransactionPromise(atomicity: .compensated, isolation: .readUncommitted))
@@ -108,12 +107,12 @@ struct BankSampleTests {
         for (operation, result) in history {
             judge.record(client: 0, user: 0, note: operation, completion: .answered(result), sent: 0, received: 0)
         }
-        judge.answerSecondTries(from: [995, 1_005], clients: clients) {
+        judge.answerSecondTries(from: [995, 1_005]) {
             #expect(!creditsFirst || $0.purpose != .lure)
             return $0.settle(in: &$1)
         }
         let found = judge.verdicts(budgetNanoseconds: .seconds(60)).first { $0.property == "no-overdraft" }
-        #expect(found?.verdict.word == (creditsFirst ? "unknown" : clients == 1 ? nil : "correct"))
+        #expect(found?.verdict.word == (creditsFirst ? "unknown" : "correct"))
     }
 
     @Test("there is no pass without the tries")

@@ -6,6 +6,7 @@ import Records
 @usableFromInline
 package struct CompiledLoad: Sendable {
     private let make: @Sendable (VariantOptions, LoadSeat, DriverSettings) throws -> LoadSession
+    private let makeDriver: @Sendable (VariantOptions, DriverSettings) throws -> any Driver
 
     /// - Parameter driver: creates the driver on its loop, and says what the system promises with these options.
     @usableFromInline @inline(never)
@@ -13,6 +14,7 @@ package struct CompiledLoad: Sendable {
         _: ProvidedService.Type,
         driver: @escaping @Sendable (VariantOptions, DriverSettings) throws -> (SystemDriver, ProvidedService.Promise)
     ) where SystemDriver.Operation == ProvidedService.Operation, SystemDriver.Result == ProvidedService.Result {
+        makeDriver = { try driver($0, $1).0 }
         make = { options, seat, settings in
             let (driver, promise) = try driver(options, settings)
             return ServiceSession<ProvidedService>.make(driver, promise: promise, seat, loop: settings.loop)
@@ -23,6 +25,16 @@ package struct CompiledLoad: Sendable {
     package func makeSession(
         _ options: VariantOptions, _ seat: LoadSeat, _ settings: DriverSettings
     ) throws -> LoadSession {
-        try settings.loop.queue.sync { try make(options, seat, settings) }
+        try settings.loop.queue.sync {
+            let session = try make(options, seat, settings)
+            session.makeDriver = { numbers in
+                var further = settings
+                further.firstClient = numbers.lowerBound
+                further.clients = numbers.count
+                further.spreadsClients = true
+                return try makeDriver(options, further)
+            }
+            return session
+        }
     }
 }

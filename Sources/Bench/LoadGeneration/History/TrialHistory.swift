@@ -44,8 +44,8 @@ final class ServiceHistory<Judge: HistoryJudge>: TrialHistory, @unchecked Sendab
     /// How many operations had been recorded when the history became too long to be held; nil if it didn't.
     private var givenUpAfter: Int?
 
-    init(_ judge: Judge?, clients: Int = 1, inFlight: Int = 1, judgesParts: Bool = false) {
-        answers = AnswerLog(users: clients * (inFlight + 1))
+    init(_ judge: Judge?, clients: Int = 1, inFlight: Int = 1, rivals: Int = 0, judgesParts: Bool = false) {
+        answers = AnswerLog(users: clients * (inFlight + 1) + rivals)
         numbering = .interleaved(clients: clients, usersPerClient: inFlight)
         (self.judge, blank) = (judge, judgesParts ? judge : nil)
         super.init()

@@ -11,6 +11,9 @@ protocol AnyServiceSession: AnyObject {
     var firstScriptClient: Int { get set }
     var doubtingJudge: (any DoubtingJudge)? { get }
     var latestTries: WaveOfTries { get }
+    /// Sends the second tries through the session's ``RivalClients``.
+    func adoptRivals(of session: LoadSession)
+    func noteObstacleToTries(_ reason: String)
     func sendScripted(_ place: Int, _ id: OperationID, at now: UInt64)
     /// Nil unless this generator puts a lock service's promise at stake in faults.
     func makeLockVisits() -> LockVisits?

@@ -86,7 +86,7 @@ extension LoadSession {
         }
         read(plan.isJudged && share.generator == 0 ? service.prepare(.epilogue) : 0, retrying: insistsOnReads) {
             [unowned self] in
-            sendSecondTries(wave: 0)
+            beginSecondTries()
         }
     }
 
@@ -163,12 +163,14 @@ extension LoadSession {
     package func stopClients() {
         abandon()
         driver.stop()
+        rivals?.stop()
     }
 
     /// Closes the connections. Nothing of the session runs afterwards.
     package func close() {
         loop.queue.sync {
             driver.stop()
+            rivals?.stop()
             loop.stop()
         }
     }

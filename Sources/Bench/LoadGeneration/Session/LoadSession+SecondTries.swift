@@ -24,11 +24,41 @@ extension LoadSession {
         scripts.dropUnsent()
     }
 
-    /// The judge decides what their failures mean. Later waves go one at a time, so conflicts pass.
-    func sendSecondTries(wave: Int) {
-        guard phase == .epilogue, sendsSecondTries, !scripts.lacksAnswers, !isInterrupted || hasTriesToUndo else {
-            return awaitConvergence()
+    func beginSecondTries() {
+        guard phase == .epilogue, sendsSecondTries, !scripts.lacksAnswers, !isInterrupted,
+            let judge = service.doubtingJudge, !judge.secondTries(inWave: 0, isEnding: false).operations.isEmpty
+        else { return awaitConvergence() }
+        let read = judge.harmlessRead
+        // A new driver adds handlers to the loop, so none of those may be running.
+        loop.perform { [self] in connectRivals(with: read) }
+    }
+
+    private func connectRivals(with read: any Sendable) {
+        guard phase == .epilogue, let makeDriver else { return awaitConvergence() }
+        do {
+            rivals = try RivalClients(of: plan, on: loop, makeDriver: makeDriver)
+        } catch {
+            return skipSecondTries(because: "the check after the load couldn't connect: \(error)")
         }
+        rivals?.connect(with: read) { [unowned self] areEnough in
+            guard phase == .epilogue else { return }
+            guard areEnough else {
+                return skipSecondTries(
+                    because: "the check after the load needs two more connections, and didn't get them")
+            }
+            service.adoptRivals(of: self)
+            sendSecondTries(wave: 0)
+        }
+    }
+
+    private func skipSecondTries(because reason: String) {
+        service.noteObstacleToTries(reason)
+        awaitConvergence()
+    }
+
+    /// The judge decides what their failures mean. Later waves go one at a time, so conflicts pass.
+    private func sendSecondTries(wave: Int) {
+        guard !isInterrupted || hasTriesToUndo else { return awaitConvergence() }
         let count = service.prepare(.secondTries(wave: wave, isEnding: isUndoingTries))
         hasTriesToUndo = count > 0 && plan.subject.sharesServers
         guard count > 0 else { return awaitConvergence() }

@@ -1,10 +1,17 @@
+import LoopbackRuntime
 import Records
 import ProtocolKit
 
 extension LoadSession {
     /// The errors that servers have answered with, and the reasons why connections failed.
     var serverErrors: [ServerErrorRecord] {
-        driver.errors.entries.map { entry in
+        let own = records(of: driver.errors)
+        guard let rivals else { return own }
+        return ServerErrorRecord.joined(own + records(of: rivals.driver.errors))
+    }
+
+    private func records(of errors: ServerErrors) -> [ServerErrorRecord] {
+        errors.entries.map { entry in
             let isNamed = plan.connect.indices.contains(entry.server)
             return ServerErrorRecord(
                 server: isNamed ? plan.connect[entry.server] : "node \(entry.server)",

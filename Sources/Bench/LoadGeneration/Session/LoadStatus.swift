@@ -122,6 +122,7 @@ extension LoadSession {
     package var status: LoadStatus {
         load.recorder.endBurst()
         let recorder = load.recorder
+        let unreadAnswers = driver.errors.unreadAnswers + (rivals?.driver.errors.unreadAnswers ?? 0)
         return LoadStatus(
             failure: failure, windowStart: recorder.windowStart, windowNanoseconds: recorder.windowNanoseconds,
             nanosecondsLeft: nanosecondsLeft, isIdle: load.isIdle, isBacklogged: load.open.isBacklogged,
@@ -132,7 +133,7 @@ extension LoadSession {
             unusedServers: driver.unusedServers, pausedHolder: pausedHolder,
             lacksFinalState: phase == .ended && (lacksFinalReads || (scripts.lacksAnswers && !lacksRewrites)),
             hasFinalReads: hasFinalReads, lacksRewrites: lacksRewrites,
-            malformedAnswers: malformedAnswers + driver.errors.unreadAnswers,
+            malformedAnswers: malformedAnswers + unreadAnswers,
             knowsWrites: service.knowsWrites,
             isStaking: stakes?.isPlacing(at: MonotonicClock.now()) == true || isDrainingUsers,
             heldAcross: stakes?.heldAcross, divergence: divergence, overtime: recorder.overtime ?? [:],

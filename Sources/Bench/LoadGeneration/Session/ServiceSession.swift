@@ -66,6 +66,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     private(set) var latestTries = WaveOfTries()
     /// Records only the operations beside the load, if the judge gets its history too late to plan second tries.
     private var triesPlanner: ProvidedService.Judge?
+    private var rivals: RivalClients?
     private let promise: any ServicePromise
     /// Nil unless this generator puts the promise at stake in faults.
     private var side: SideRequests<ProvidedService>?
@@ -106,7 +107,8 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
             seat.history as? ServiceHistory
             ?? ServiceHistory(
                 plan.isJudged ? ProvidedService.Judge(options: plan.workload, promise: promise) : nil,
-                clients: plan.clients, inFlight: plan.inFlight, judgesParts: seat.recording == .packed)
+                clients: plan.clients, inFlight: plan.inFlight, rivals: RivalClients.numbers(in: plan).count,
+                judgesParts: seat.recording == .packed)
         let users = 0..<clients.count * plan.inFlight
         places = ContiguousArray(users.map { Int32($0 % clients.count * plan.inFlight + $0 / clients.count) })
         work = OwnedArray(
@@ -246,6 +248,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         _ now: UInt64, in session: LoadSession
     ) {
         let user = plan.clients * plan.inFlight + clients.lowerBound + client
+        if let rivals { answerSource.node = rivals.answerSource.node }
         record(client: client, user: user, note, completion, sent: sent, now, in: session)
         triesPlanner?.record(client: client, user: user, note: note, completion: completion, sent: sent, received: now)
         flushHistory()
@@ -273,11 +276,25 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     }
 
     private func expectSecondTries(in session: LoadSession) {
+        updateDoubtingJudge { $0.expectSecondTries(session.scopeOfTries) }
+        if session.recording == .packed { triesPlanner = doubtingJudge as? ProvidedService.Judge }
+    }
+
+    func noteObstacleToTries(_ reason: String) { updateDoubtingJudge { $0.noteObstacleToTries(reason) } }
+
+    private func updateDoubtingJudge(_ change: (inout any DoubtingJudge) -> Void) {
         judged.lock.withLock {
             guard var judge = judged.judge as? any DoubtingJudge else { return }
-            judge.expectSecondTries(session.scopeOfTries)
+            change(&judge)
             judged.judge = judge as? ProvidedService.Judge
-            if session.recording == .packed { triesPlanner = judged.judge }
+        }
+    }
+
+    func adoptRivals(of session: LoadSession) {
+        rivals = session.rivals
+        rivals?.onComplete { [unowned self, unowned session] id, completion, now in
+            guard let completion = completion as? Completion<ProvidedService.Result> else { return }
+            ended(id, completion, at: now, in: session)
         }
     }
 
@@ -293,15 +310,17 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     func makeLockVisits() -> LockVisits? { side?.makeLockVisits() }
 
     func sendScripted(_ place: Int, _ id: OperationID, at now: UInt64) {
+        if case .secondTries = part, let rivals {
+            return rivals.send(scripted[place], id, by: client(ofScripted: place), at: now)
+        }
         // Each attempt is a new write, to the key of the read at its place.
         if part == .rewrites, let side { scripted[place] = side.rewrite(at: place) }
         invoke(client(ofScripted: place), id, scripted[place], now)
     }
 
     private func client(ofScripted place: Int) -> Int {
-        // A try may have failed only because its client's node is down.
-        let shift = if case .secondTries(let wave, _) = part { wave / 2 } else { 0 }
-        return (firstScriptClient + place + shift) % clients.count
+        if case .secondTries(let wave, _) = part, let rivals { return rivals.number(at: place, inWave: wave) }
+        return (firstScriptClient + place) % clients.count
     }
 
     // MARK: The history

@@ -5,6 +5,7 @@ package struct ClientNaming: Sendable {
     /// How a runtime numbers its users.
     package enum Numbering: Sendable {
         /// User `n` belongs to client `n % clients`. A further user of each client works before and after the load.
+        /// Those of any clients that make no load come last.
         case interleaved(clients: Int, usersPerClient: Int)
         /// The users of a client have consecutive numbers.
         case consecutive(usersPerClient: Int)
@@ -12,7 +13,8 @@ package struct ClientNaming: Sendable {
         /// A user's client, and its place among that client's users; no place if it isn't a user of the load.
         fileprivate func seat(of user: Int) -> (client: Int, place: Int?) {
             switch self {
-            case .interleaved(let clients, let each): (user % clients, user / clients < each ? user / clients : nil)
+            case .interleaved(let clients, let each):
+                user < clients * each ? (user % clients, user / clients) : (user - clients * each, nil)
             case .consecutive(let each): (user / each, user % each)
             }
         }

@@ -3,6 +3,12 @@ package protocol DoubtingJudge {
     /// From now on, a history doesn't pass without its second tries.
     mutating func expectSecondTries(_ scope: ScopeOfTries)
 
+    /// A read that shows whether a new client is served. It isn't recorded.
+    var harmlessRead: any Sendable { get }
+
+    /// Takes the reason why no try can be sent.
+    mutating func noteObstacleToTries(_ reason: String)
+
     /// What to send after the epilogue. A wave begins when the judge has recorded the one before.
     ///
     /// - Parameter isEnding: whether time is short, so that earlier waves are only to be undone.

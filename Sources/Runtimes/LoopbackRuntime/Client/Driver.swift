@@ -39,6 +39,8 @@ public struct DriverSettings: Sendable {
     public var addresses: [SocketAddress]
     /// The member to ask first.
     public var preferred = NodeID(0)
+    /// Whether the clients take the members in turn instead, as far as the system lets them.
+    package var spreadsClients = false
     /// The number of clients.
     public var clients = 1
     /// The first client's number among those of all generators. A driver's methods count its own clients from 0, so a
@@ -101,12 +103,16 @@ extension ClientHost: Driver {
         host.distrustsErrors = settings.distrustsErrors
         let (first, preferred) = (settings.firstClient, settings.preferred)
         let (timeout, prefix) = (settings.timeoutNanoseconds, settings.keyPrefix)
-        let seat = { system.type.seat(ofClient: $0, nodes: members.count) ?? preferred }
+        let isSpread = settings.spreadsClients
+        let seat = { (number: Int) -> NodeID in
+            if isSpread { return members[number % members.count] }
+            return system.type.seat(ofClient: number, nodes: members.count) ?? preferred
+        }
         let make = { (own: Int) in system.makeClient(first + own, members, seat(first + own), timeout, prefix) }
         host.setFactory(make)
         for number in first..<first + settings.clients {
-            host.connect(
-                host.add(make(number - first), seed: settings.seed &+ UInt64(number) &* 7919), to: seat(number))
+            let place = host.add(make(number - first), seed: settings.seed &+ UInt64(number) &* 7919)
+            if !isSpread { host.connect(place, to: seat(number)) }
         }
         return host
     }

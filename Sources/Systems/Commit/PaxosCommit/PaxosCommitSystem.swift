@@ -33,12 +33,13 @@ public struct PaxosCommitSystem: BankSystem {
         PaxosCommit(id: id, members: members.count, settings: settings)
     }
 
-    /// A client that asks the first acceptor, and another one if it can't be reached.
+    /// A client that asks one acceptor, and another one if it can't be reached.
     public func makeClient(
         number: Int, members: [NodeID], preferred: NodeID, timeoutNanoseconds: UInt64
     ) -> BankClient<PaxosCommit> {
-        BankClient(
-            members: Array(members.prefix(settings.acceptors)), preferred: members[0],
+        let acceptors = Array(members.prefix(settings.acceptors))
+        return BankClient(
+            members: acceptors, preferred: acceptors[Int(preferred.rawValue) % acceptors.count],
             timeoutNanoseconds: timeoutNanoseconds, question: CommitRequest.outcome)
     }
 
