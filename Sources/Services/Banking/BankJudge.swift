@@ -132,7 +132,6 @@ public struct BankJudge: HistoryJudge {
         }
     }
 
-    /// The load of other hosts may be recorded after the second tries.
     private func isOfSecondTries(_ operation: BankOperation) -> Bool {
         switch operation {
         case .transfer(let id, _, _, _, _):

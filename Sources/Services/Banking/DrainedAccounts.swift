@@ -35,7 +35,7 @@ struct DrainedAccounts: Sendable {
         guard let scope else { return }
         guard scope.isSample else { return transfer.forEachChange { account, _ in pairs.insert(UInt32(account / 2)) } }
         let isSuspect = transfer.outcome != .committed && !isRefused
-        if isSuspect, scope.knowsLoad, pairs.count < Self.mostSampledPairs { pairs.insert(transfer.from / 2) }
+        if isSuspect, pairs.count < Self.mostSampledPairs { pairs.insert(transfer.from / 2) }
     }
 
     func turns(after funds: FinalFunds) -> [UInt32] {

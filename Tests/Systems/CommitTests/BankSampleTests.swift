@@ -7,7 +7,7 @@ import Workload
 
 @Suite("After the load, a sample of a running bank's accounts is tried")
 struct BankSampleTests {
-    /// The verdicts that aren't `correct`. The load is recorded last, as that of another rank may be.
+    /// The verdicts that aren't `correct`.
     private func objections(
         accounts: Int = 1_000, mix: String = "transfer", lastWave: Int = .max, suspect: UInt32? = nil, rich: Int = 0,
         _ bank: (AskedPayment, inout [Int64]) -> Completion<BankResult>
@@ -16,18 +16,17 @@ struct BankSampleTests {
         options.keyPrefix = "run"
         var judge = BankJudge(
             options: options, promise: TransactionPromise(atomicity: .atomic, isolation: .readUncommitted))
-        judge.expectSecondTries(ScopeOfTries(isShared: true, isSample: true, knowsLoad: suspect != nil))
+        judge.expectSecondTries(ScopeOfTries(isShared: true, isSample: true))
         func record(_ operation: BankOperation, _ result: BankResult) {
             judge.record(client: 0, user: 0, note: operation, completion: .answered(result), sent: 0, received: 0)
         }
         let balances = (0..<BankSource.accounts(options)).map { Int64($0 < rich ? 10_001 : 1_000) }
         record(.open(first: 0, count: UInt32(balances.count), balance: 1_000), .committed)
         for _ in 0..<2 { record(.balances(first: 0, count: UInt32(balances.count)), .values(balances)) }
-        if let suspect { record(.transfer(id: 4, from: suspect, to: 0, amount: 5), .aborted(.lockConflict)) }
-        judge.answerSecondTries(from: balances, endingAt: lastWave, bank)
         record(.transfer(id: 1, from: 1, to: 2, amount: 5), .committed)
         record(.transfer(id: 2, from: 2, to: 1, amount: 5), .committed)
-        record(.transfer(id: 3, from: 2, to: 1, amount: 5), .aborted(.lockConflict))
+        if let suspect { record(.transfer(id: 4, from: suspect, to: 0, amount: 5), .aborted(.lockConflict)) }
+        judge.answerSecondTries(from: balances, endingAt: lastWave, bank)
         let verdicts = judge.verdicts(budgetNanoseconds: .seconds(60))
         return verdicts.filter { !$0.verdict.isCorrect }.map { "\($0.property) \($0.verdict.word)" }
     }

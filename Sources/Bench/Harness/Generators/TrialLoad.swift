@@ -199,6 +199,8 @@ final class TrialLoad: @unchecked Sendable {  // other threads only send orders
             tell(.finish(first: false, insists: insists))
             _ = wait(for: .ended, until: .max, from: 1)
         }
+        // The tries depend on what all ranks have seen.
+        if plan.hasSeveralClocks, status().plansSecondTries { sendHistory() }
         tell(.finish(first: true, insists: insists))
         while !interruption.isRequested {
             if wait(for: .ended, until: MonotonicClock.now() + .milliseconds(50)) { return }

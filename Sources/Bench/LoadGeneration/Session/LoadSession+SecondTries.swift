@@ -11,9 +11,7 @@ extension LoadSession {
     var scopeOfTries: ScopeOfTries {
         let isShared = plan.subject.sharesServers
         let hasFile = plan.systemFile != nil
-        return ScopeOfTries(
-            isShared: isShared, allowsOtherUsers: isShared && hasFile, isSample: !hasFile,
-            knowsLoad: !plan.hasSeveralClocks)
+        return ScopeOfTries(isShared: isShared, allowsOtherUsers: isShared && hasFile, isSample: !hasFile)
     }
 
     /// Gives up the tries on shared servers, and allows ten minutes to undo them.

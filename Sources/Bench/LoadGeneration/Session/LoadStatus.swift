@@ -52,7 +52,8 @@ package struct LoadStatus: Sendable, Codable {
     package var overtime: [String: OvertimeCount] = [:]
     /// See ``FaultTarget/isServing``.
     package var isServing = false
-    /// For the next two, see ``DoubtingJudge``.
+    /// For the next three, see ``DoubtingJudge``.
+    package var plansSecondTries = false
     package var noticeOfUndoing: String?
     package var warningOfLateTries: String?
 
@@ -73,6 +74,7 @@ package struct LoadStatus: Sendable, Codable {
         isServing = isServing || other.isServing
         heldAcross = heldAcross ?? other.heldAcross
         divergence = divergence ?? other.divergence
+        plansSecondTries = plansSecondTries || other.plansSecondTries
         noticeOfUndoing = noticeOfUndoing ?? other.noticeOfUndoing
         warningOfLateTries = warningOfLateTries ?? other.warningOfLateTries
         overtime.merge(other.overtime) { $0.adding($1) }
@@ -138,6 +140,7 @@ extension LoadSession {
             isStaking: stakes?.isPlacing(at: MonotonicClock.now()) == true || isDrainingUsers,
             heldAcross: stakes?.heldAcross, divergence: divergence, overtime: recorder.overtime ?? [:],
             isServing: recorder.availability?.isServing == true,
+            plansSecondTries: phase == .rest && sendsSecondTries && service.doubtingJudge != nil,
             noticeOfUndoing: hasTriesToUndo ? service.doubtingJudge?.noticeOfUndoing : nil,
             warningOfLateTries: phase == .ended ? service.doubtingJudge?.warningOfLateTries : nil)
     }

@@ -64,7 +64,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     private var part = ScriptRunner.Part.prologue
     var firstScriptClient = 0
     private(set) var latestTries = WaveOfTries()
-    /// Records only the operations beside the load, if the judge gets its history too late to plan second tries.
+    /// A copy of the judge from the end of the load on, if the judge gets its history too late to plan second tries.
     private var triesPlanner: ProvidedService.Judge?
     private var rivals: RivalClients?
     private let promise: any ServicePromise
@@ -126,7 +126,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         if seat.recording == .shared { loop.onPassEnd { self.flushHistory() } }
         let calls = ServiceCalls(send: { self.send($0, at: $1, in: $2) }, drawKind: { self.drawKind() })
         let session = LoadSession(seat, driver: erased.driver, service: self, calls: calls, loop: loop)
-        if session.sendsSecondTries { expectSecondTries(in: session) }
+        if session.sendsSecondTries { updateDoubtingJudge { $0.expectSecondTries(session.scopeOfTries) } }
         let isThreatened = plan.faults.contains(where: \.threatensState)
         let releasesLate = plan.isUsersOwn && plan.pausesHolder
         guard seat.share.generator == 0, plan.isJudged, isThreatened || releasesLate else { return session }
@@ -263,6 +263,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     func prepare(_ part: ScriptRunner.Part) -> Int {
         let staked = stakedWrites?.placed ?? []
         self.part = part
+        if part == .epilogue, plan.hasSeveralClocks { triesPlanner = doubtingJudge as? ProvidedService.Judge }
         scripted =
             switch part {
             case .prologue: staked.map { $0.write } + ProvidedService.Source.prologue(options: plan.workload)
@@ -273,11 +274,6 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
             case .rewrites, .readsBack: side?.readsBack ?? []
             }
         return scripted.count
-    }
-
-    private func expectSecondTries(in session: LoadSession) {
-        updateDoubtingJudge { $0.expectSecondTries(session.scopeOfTries) }
-        if session.recording == .packed { triesPlanner = doubtingJudge as? ProvidedService.Judge }
     }
 
     func noteObstacleToTries(_ reason: String) { updateDoubtingJudge { $0.noteObstacleToTries(reason) } }

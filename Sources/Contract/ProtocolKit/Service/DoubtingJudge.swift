@@ -28,14 +28,11 @@ package struct ScopeOfTries: Sendable {
     package let allowsOtherUsers: Bool
     /// Whether only a sample of the keys is tried.
     package let isSample: Bool
-    /// False if a sample must be planned without the load's history.
-    package let knowsLoad: Bool
 
-    package init(isShared: Bool, allowsOtherUsers: Bool = false, isSample: Bool = false, knowsLoad: Bool = true) {
+    package init(isShared: Bool, allowsOtherUsers: Bool = false, isSample: Bool = false) {
         self.isShared = isShared
         self.allowsOtherUsers = allowsOtherUsers
         self.isSample = isSample
-        self.knowsLoad = knowsLoad
     }
 }
 

@@ -27,6 +27,13 @@ struct RacingBankTests {
         #expect(result.status == 4 && result.output.contains("overdraft: account"), "\(result.testDescription)")
     }
 
+    @Test("aborts in the load of several ranks lead to relays", .needs("mpirun"))
+    func relays() async throws {
+        let launcher = "mpirun.openmpi --allow-run-as-root --oversubscribe --bind-to none -n 2"
+        let result = try await run("spends-prepared", "2pc", launcher: launcher)
+        #expect(result.status == 4 && result.output.contains("overdraft: account"), "\(result.testDescription)")
+    }
+
     @Test("an honest bank passes")
     func honest() async throws {
         let result = try await run("none", "paxos-commit")
