@@ -286,6 +286,7 @@ public struct BankJudge: HistoryJudge {
         var refusals = refusals
         refusals.check(among: atomic.transfers.dropFirst(settledTransfers))
         if scope != nil, let finalFunds {
+            refusals.secondTries.lures.areWanted = !creditsPayeesFirst
             refusals.checkSecondTries(after: finalFunds)
             if !atomicVerdict.isViolated, let wrong = refusals.secondTries.wrongBalance(after: finalFunds) {
                 atomicVerdict = .violated(wrong)

@@ -9,15 +9,17 @@ import Verification
 /// accounts ask to *relay* lures of 1, until enough of those have aborted.
 struct Lures: Sendable {
     private static let dueAborts = 20
-    private static let mostRelayWaves = 128
+    /// These count the passes that were answered. A slow bank needs only the fewest.
+    private static let mostPasses = 64
+    private static let fewestPasses = 4
     private static let longestRelaying = UInt64.seconds(5)
 
     var areWanted = true
     /// Whether the load has had aborts for another reason than a lack of funds.
     var expectsAborts = false
     private var aborts = 0
-    private var firstRelay: TransferRecord?
-    private var hasRelayedEnough = false
+    private var answeredPasses: Set<Int> = []
+    private var relaying = (start: UInt64.max, end: UInt64.min)
     /// The next three are by the number of the turn. This has the wave of each lure that didn't commit.
     private var waves: [UInt32: Int] = [:]
     private var asked: Set<UInt32> = []
@@ -25,18 +27,14 @@ struct Lures: Sendable {
     /// The accounts that have got money back since.
     private var repaid: Set<UInt32> = []
 
-    mutating func record(_ attempt: TransferRecord, at key: SecondTry.Key) {
+    mutating func record(_ attempt: TransferRecord, abortedFor reason: AbortReason?, at key: SecondTry.Key) {
         let isCommitted = attempt.outcome == .committed
         switch key.purpose {
         case .lure where attempt.amount == 1:
-            guard attempt.outcome == .aborted else { return }
-            aborts += 1
-            waves[key.number] = SecondTry.wave(of: attempt)
+            if isCommitted || reason != nil { note(answered: attempt) }
+            if reason != nil { aborts += 1 }
+            if attempt.outcome == .aborted { waves[key.number] = SecondTry.wave(of: attempt) }
         case .relay:
-            let first = firstRelay ?? attempt
-            firstRelay = first
-            let isLate = attempt.invokedNanoseconds > first.invokedNanoseconds + Self.longestRelaying
-            hasRelayedEnough = isLate || SecondTry.wave(of: attempt) >= SecondTry.wave(of: first) + Self.mostRelayWaves
             if isCommitted { paid[key.number] = attempt }
         case .lure where !isCommitted: waves[key.number] = SecondTry.wave(of: attempt)
         case .overdraft:
@@ -45,6 +43,17 @@ struct Lures: Sendable {
         case .refund where isCommitted: repaid.insert(attempt.to)
         default: break
         }
+    }
+
+    private mutating func note(answered lure: TransferRecord) {
+        answeredPasses.insert(SecondTry.wave(of: lure))
+        relaying.start = min(relaying.start, lure.invokedNanoseconds)
+        relaying.end = max(relaying.end, lure.returnedNanoseconds)
+    }
+
+    private var hasRelayedEnough: Bool {
+        if aborts >= Self.dueAborts || answeredPasses.count >= Self.mostPasses { return true }
+        return answeredPasses.count >= Self.fewestPasses && relaying.end >= relaying.start + Self.longestRelaying
     }
 
     /// A neighbour that a race may pay meanwhile sends none, because it might then afford it.
@@ -62,7 +71,7 @@ struct Lures: Sendable {
 
     /// - Parameter accounts: odd ones, which the drains leave poor.
     func relays(by accounts: [UInt32], balance: (UInt32) -> Int64) -> [SecondTry] {
-        guard areWanted, expectsAborts, aborts < Self.dueAborts, !hasRelayedEnough else { return [] }
+        guard areWanted, expectsAborts, !hasRelayedEnough else { return [] }
         let able = accounts.filter { balance($0 - 1) > 0 && balance($0) < BankOperation.amountLimit }
         return able.flatMap { account in
             [

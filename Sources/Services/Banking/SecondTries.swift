@@ -42,7 +42,7 @@ struct SecondTries: Sendable {
     /// Why no try was sent.
     var obstacle: String?
     private var refunds = Refunds()
-    private var isRefunding = false
+    private var ledgerBeforeRefunds: LateLedger?
     /// Whether the refunds began while the tries still got further.
     private var refundsBeganEarly = false
     private let salt: UInt32
@@ -69,6 +69,8 @@ struct SecondTries: Sendable {
     /// The accounts that have paid or tried to.
     var payers: Int { attempts.count }
 
+    private var isRefunding: Bool { ledgerBeforeRefunds != nil }
+
     var haveBegun: Bool { !attempts.isEmpty }
 
     /// - Parameter reason: nil unless the bank has answered with an abort.
@@ -78,7 +80,7 @@ struct SecondTries: Sendable {
         patience.note(time: transfer.invokedNanoseconds, isTrouble: reason != .insufficientFunds)
         ledger.record(transfer)
         refunds.record(transfer, for: attempt.key.purpose)
-        lures.record(transfer, at: attempt.key)
+        lures.record(transfer, abortedFor: reason, at: attempt.key)
         switch attempt.key.purpose {
         case .repetition, .funding, .lure, .relay: break
         case .race:
@@ -88,8 +90,8 @@ struct SecondTries: Sendable {
             if !isRefunding {
                 refundsBeganEarly = !patience.isStalled(inWave: attempt.wave)
                 patience.noteProgress(inWave: attempt.wave - 1)
+                ledgerBeforeRefunds = ledger
             }
-            isRefunding = true
             drains.record(refund: transfer)
         case .overdraft:
             drains.recordOverdraft(inTurn: attempt.key.number, isRefused: reason == .insufficientFunds)
@@ -143,9 +145,14 @@ struct SecondTries: Sendable {
         let balance = { ledger.balance(of: $0, after: funds) }
         let open = lures.added(to: nextTries(after: funds), balance: balance)
         guard open.isEmpty else { return open }
-        let odd = drains.chosen.turns(after: funds).filter { $0 % 2 == 1 && $0 < funds.balances.count }
-        let relays = lures.relays(by: odd, balance: balance)
+        let relays = dueRelays(after: funds)
         return relays.isEmpty ? nextRefunds(after: funds) : relays
+    }
+
+    private func dueRelays(after funds: FinalFunds) -> [SecondTry] {
+        let odd = drains.chosen.turns(after: funds).filter { $0 % 2 == 1 && $0 < funds.balances.count }
+        let ledger = ledgerBeforeRefunds ?? ledger
+        return lures.relays(by: odd) { ledger.balance(of: $0, after: funds) }
     }
 
     private func reads(among accounts: UInt32) -> [BankOperation] {
@@ -301,7 +308,7 @@ struct SecondTries: Sendable {
             return "after the load, further transfers changed the sum of the balances by \(change)"
         }
         let open = (nextTries(after: funds) + nextRefunds(after: funds)).map { attempts(at: $0) }
-        if open.isEmpty, ledger.unread.isEmpty { return passingRefusal }
+        if open.isEmpty, ledger.unread.isEmpty { return passingRefusal ?? lackOfRelays(after: funds) }
         guard let own = open.max(by: { $0.count < $1.count }), let last = own.last, own.count > 1,
             last.transfer.outcome != .committed, last.key.purpose == .refund || !refundsBeganEarly
         else {
@@ -318,6 +325,11 @@ struct SecondTries: Sendable {
             ? "was neither done nor refused for a lack of funds"
             : "didn't go through, although the balance covered it"
         return "after the load, \(payment) \(lack): the last of \(own.count) attempts \(Self.fate(of: last))"
+    }
+
+    private func lackOfRelays(after funds: FinalFunds) -> String? {
+        guard !dueRelays(after: funds).isEmpty else { return nil }
+        return "the check after the load ended before it had tried to spend the money of transfers that abort"
     }
 
     /// A drain or refund that was refused, although the next attempt at it found the same balance.

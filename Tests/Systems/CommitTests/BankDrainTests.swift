@@ -225,6 +225,23 @@ struct BankDrainTests {
         #expect(found == (credit == 0 ? [] : ["no-overdraft violated"]))
     }
 
+    @Test("relays that are cut short or only fail are no pass")
+    func missingRelays() throws {
+        var first = Int.max
+        let whole = try objections(aborts: 1) {
+            if $0.purpose == .relay { first = min(first, Int(UInt16(truncatingIfNeeded: $0.id >> 5))) }
+            return $0.settle(in: &$1)
+        }
+        #expect(whole.isEmpty)
+        for lastWave in [first, first + 2] {
+            #expect(try objections(aborts: 1, lastWave: lastWave) { $0.settle(in: &$1) } == ["true-refusals unknown"])
+        }
+        let failing = try objections(aborts: 1) {
+            $0.purpose == .lure && $0.amount == 1 ? .failed(.overloaded) : $0.settle(in: &$1)
+        }
+        #expect(failing == ["true-refusals unknown"])
+    }
+
     @Test("an interruption isn't blamed on the bank")
     func interruption() throws {
         var last: Verdict?
