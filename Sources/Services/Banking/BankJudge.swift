@@ -298,7 +298,7 @@ public struct BankJudge: HistoryJudge {
         let ofOverdrafts = funds.verdict(
             final: self.final, late: refusals.secondTries.overdraft, trustsAnswers: atomicVerdict.isCorrect)
         if isShared, atomicVerdict.isViolated {
-            atomicVerdict = atomicVerdict.adding("check that nobody else used the accounts 0 to \(accounts - 1)")
+            atomicVerdict = atomicVerdict.adding("another user of the accounts could cause this too")
         }
         let ofFunds = isReady ? [ofOverdrafts, refusals.verdict].compactMap { $0 } : []
         let atomicity = JudgedProperty(
@@ -356,7 +356,15 @@ extension BankJudge: DoubtingJudge {
         return tries
     }
 
-    package var noticeOfUndoing: String? { finalFunds.map(refusals.secondTries.noticeOfRefunds) }
+    package func noticeOfUndoing(during wave: WaveOfTries) -> String? {
+        guard let finalFunds else { return nil }
+        var busy: Set<UInt32> = []
+        for case .transfer(_, let from, let to, let count, _)? in wave.operations.map({ $0 as? BankOperation }) {
+            busy.insert(from)
+            busy.formUnion(to..<to + UInt32(count))
+        }
+        return refusals.secondTries.noticeOfRefunds(after: finalFunds, busy: busy)
+    }
 
     package var warningOfLateTries: String? { isShared ? refusals.secondTries.warningOfUnanswered : nil }
 }

@@ -2,8 +2,6 @@ import Verification
 
 /// The accounts at the end of the load.
 struct FinalFunds {
-    private static let mostListed = 10_000
-
     let balances: [Int64]
     /// How far the transfers without an answer may still move each balance, by being done or undone.
     let margins: [Int64]
@@ -11,7 +9,7 @@ struct FinalFunds {
     func least(of account: Int) -> Int64 { balances[account] &- margins[account] }
 
     func listing(_ accounts: Set<UInt32>) -> String {
-        let listed = accounts.sorted().prefix(Self.mostListed).map { "account \($0) had \(balances[Int($0)])" }
+        let listed = accounts.sorted().map { "account \($0) had \(balances[Int($0)])" }
         return "at the end of the load, " + listed.joined(separator: ", ")
     }
 }

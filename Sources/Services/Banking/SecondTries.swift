@@ -263,15 +263,20 @@ struct SecondTries: Sendable {
     }
 
     /// What a user needs to pay the money back by hand.
-    func balancesToRestore(after funds: FinalFunds) -> String {
+    func balancesToRestore(after funds: FinalFunds) -> String { funds.listing(accountsToRestore(after: funds)) }
+
+    /// These have both sides of each transfer, so restoring them keeps the total.
+    private func accountsToRestore(after funds: FinalFunds) -> Set<UInt32> {
         let changed = ledger.balances.filter { $0.value != funds.balances[Int($0.key)] }.keys
-        return funds.listing(ledger.unread.union(changed))
+        let indebted = refunds.open(by: ledger, since: funds, largest: .max).flatMap { $0.accounts }
+        return ledger.unread.union(changed).union(indebted)
     }
 
     /// Lists each account that a try may touch, because some tries are still under way.
-    func noticeOfRefunds(after funds: FinalFunds) -> String {
+    func noticeOfRefunds(after funds: FinalFunds, busy: Set<UInt32>) -> String {
         let near = drains.chosen.turns(after: funds).flatMap { [$0 &- 1, $0, $0 + 1] }
-        let listing = funds.listing(Set(near.filter { $0 < funds.balances.count }))
+        let all = accountsToRestore(after: funds).union(busy).union(near)
+        let listing = funds.listing(all.filter { $0 < funds.balances.count })
         return "\(listing)\npaying back the money that the check has moved; if you quit now, restore the balances above"
     }
 

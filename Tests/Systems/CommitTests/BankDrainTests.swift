@@ -197,7 +197,8 @@ struct BankDrainTests {
         }
         _ = try objections(accounts: 2, ask: { judge = $0 }, bank)
         #expect(judge?.warningOfLateTries?.hasSuffix(": 501 from account 0 to account 1") == (losesOne ? true : nil))
-        #expect(judge?.noticeOfUndoing?.contains("account 0 had 1000, account 1 had 1000\n") == true)
+        #expect(
+            judge?.noticeOfUndoing(during: WaveOfTries())?.contains("account 0 had 1000, account 1 had 1000\n") == true)
     }
 
     @Test(

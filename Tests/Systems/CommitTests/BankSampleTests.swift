@@ -10,6 +10,7 @@ struct BankSampleTests {
     /// The verdicts that aren't `correct`.
     private func objections(
         accounts: Int = 1_000, mix: String = "transfer", lastWave: Int = .max, suspect: UInt32? = nil, rich: Int = 0,
+        ask: (BankJudge) -> Void = { _ in },
         _ bank: (AskedPayment, inout [Int64]) -> Completion<BankResult>
     ) throws -> [String] {
         var options = WorkloadOptions(mix: try OperationMix(parsing: mix), keyCount: accounts)
@@ -27,6 +28,7 @@ struct BankSampleTests {
         record(.transfer(id: 2, from: 2, to: 1, amount: 5), .committed)
         if let suspect { record(.transfer(id: 4, from: suspect, to: 0, amount: 5), .aborted(.lockConflict)) }
         judge.answerSecondTries(from: balances, endingAt: lastWave, bank)
+        ask(judge)
         let verdicts = judge.verdicts(budgetNanoseconds: .seconds(60))
         return verdicts.filter { !$0.verdict.isCorrect }.map { "\($0.property) \($0.verdict.word)" }
     }
@@ -112,6 +114,20 @@ struct BankSampleTests {
         }
         let found = judge.verdicts(budgetNanoseconds: .seconds(60)).first { $0.property == "no-overdraft" }
         #expect(found?.verdict.word == (creditsFirst ? "unknown" : "correct"))
+    }
+
+    @Test("the balances to restore have both sides of each transfer, done or under way")
+    func restoring() throws {
+        let underWay = WaveOfTries([BankOperation.transfer(id: 9, from: 77, to: 90, count: 2, amount: 1)])
+        var touched: Set = [77, 90, 91]
+        var notice = ""
+        func bank(_ payment: AskedPayment, _ balances: inout [Int64]) -> Completion<BankResult> {
+            touched.formUnion([payment.from, payment.to])
+            return payment.settle(in: &balances)
+        }
+        _ = try objections(
+            mix: "transfer=1,local=1", ask: { notice = $0.noticeOfUndoing(during: underWay) ?? "" }, bank)
+        #expect(touched.filter { !notice.contains("account \($0) had 1000") }.isEmpty)
     }
 
     @Test("there is no pass without the tries")

@@ -141,7 +141,7 @@ extension LoadSession {
             heldAcross: stakes?.heldAcross, divergence: divergence, overtime: recorder.overtime ?? [:],
             isServing: recorder.availability?.isServing == true,
             plansSecondTries: phase == .rest && sendsSecondTries && service.doubtingJudge != nil,
-            noticeOfUndoing: hasTriesToUndo ? service.doubtingJudge?.noticeOfUndoing : nil,
+            noticeOfUndoing: hasTriesToUndo ? service.doubtingJudge?.noticeOfUndoing(during: service.latestTries) : nil,
             warningOfLateTries: phase == .ended ? service.doubtingJudge?.warningOfLateTries : nil)
     }
 }

@@ -15,7 +15,7 @@ package protocol DoubtingJudge {
     func secondTries(inWave wave: Int, isEnding: Bool) -> WaveOfTries
 
     /// Tells a user who has stopped the run what is being undone, and how to do that by hand.
-    var noticeOfUndoing: String? { get }
+    func noticeOfUndoing(during wave: WaveOfTries) -> String?
 
     /// Names the tries that may still take effect on shared servers; nil if there are none.
     var warningOfLateTries: String? { get }
