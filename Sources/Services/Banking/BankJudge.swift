@@ -10,7 +10,7 @@ public struct BankJudge: HistoryJudge {
     private let promise: TransactionPromise
     private let accounts: Int
     private let salt: UInt32
-    private let localDistance: UInt32?
+    private let shapes: [TransferShape]
     /// The opening balances, changed by the committed transfers that were dropped.
     private var balances: [Int64]
     private var dropped = (transfers: 0, committed: 0, audits: 0)
@@ -51,7 +51,7 @@ public struct BankJudge: HistoryJudge {
         self.promise = promise
         accounts = BankSource.accounts(options)
         salt = BankSource.salt(options)
-        localDistance = BankSource.localDistance(options)
+        shapes = TransferShape.special(in: options)
         final = Array(repeating: nil, count: accounts)
         balances = Array(repeating: BankSource.openingBalance, count: accounts)
         (unread, foreignMoney) = options.keyPrefix == nil ? (0, 0) : (accounts, nil)
@@ -167,7 +167,7 @@ public struct BankJudge: HistoryJudge {
         halfDone = HalfDoneTransfers(total: total)
         funds = FundsEvidence(opening: balances, promise: promise)
         refusals = RefusalEvidence(opening: balances, promise: promise, salt: salt)
-        if let scope { refusals.secondTries.adopt(scope, localDistance: localDistance) }
+        if let scope { refusals.secondTries.adopt(scope, shapes: shapes) }
         isolation = IsolationEvidence(total: total)
     }
 
@@ -340,7 +340,7 @@ extension BankJudge: DoubtingJudge {
         // A load that moves no money must leave the accounts alone.
         guard hasTransfers || !scope.isSample else { return }
         self.scope = scope
-        refusals.secondTries.adopt(scope, localDistance: localDistance)
+        refusals.secondTries.adopt(scope, shapes: shapes)
     }
 
     package var harmlessRead: any Sendable { BankOperation.balances(first: 0, count: 1) }

@@ -9,14 +9,13 @@ import Verification
 /// A turn begins with a *race*: several payments at once, each of more than half of the balance. The load has such races
 /// too, but later money hides their overdrafts. They go to both neighbours, because a bank may lock only the payee.
 /// One account races until it is nearly empty, because small payments may take another path. Its small races
-/// also pay its second account, if it has one. Another account races for thirds, so that a payment can lose twice.
+/// also have each ``TransferShape`` of the load. Another account races for thirds, so that a payment can lose twice.
 struct Drains: Sendable {
     /// A turn needs at most this many answered races.
     private static let mostRaces = 16
 
     private let accounts: UInt32
-    /// From a customer's account to the second one; nil unless the load has local transfers.
-    var localDistance: UInt32?
+    var shapes: [TransferShape] = []
     var chosen: DrainedAccounts
     private var ordinaryTransfers = (all: 0, uncommitted: 0)
     private(set) var namesLackOfFunds = false
@@ -84,7 +83,7 @@ struct Drains: Sendable {
         let blindOverdrafts = blindOverdrafts
         var donors = (0..<accounts).filter { balance($0) > 0 }
         let turns = chosen.turns(after: funds)
-        let longestTurn = turns.dropFirst(2).first ?? turns.first
+        let longestTurn = longestTurn(among: turns, after: funds)
         return turns.compactMap { turn in
             guard !ended.contains(turn), !isTooRich(turn, balance) else { return nil }
             let from = chosen.account(withTurn: turn)
@@ -103,7 +102,8 @@ struct Drains: Sendable {
             let racesForThirds = turn == turns.last && money >= 10 && own.aborted < dueRaces
             if lacksEvidence || goesOn || racesForThirds, money <= piece.largest {
                 let amount = money / (lacksEvidence || goesOn ? 2 : 3) + 1
-                return race(inTurn: turn, for: amount, mayBeLocal: !lacksEvidence && own.answered % 2 == 0)
+                let special = lacksEvidence ? nil : specialRace(inTurn: turn, for: amount, of: money)
+                return special ?? race(inTurn: turn, for: amount)
             }
             // The first attempt may conflict with its lure.
             let needsOverdraft =
@@ -116,12 +116,24 @@ struct Drains: Sendable {
         }
     }
 
-    private func race(inTurn turn: UInt32, for amount: Int64, mayBeLocal: Bool) -> SecondTry {
-        let from = chosen.account(withTurn: turn)
+    /// If possible, its account has two neighbours, and the money for races of all the load's amounts.
+    private func longestTurn(among turns: [UInt32], after funds: FinalFunds) -> UInt32? {
+        let inner = turns.dropFirst(2).dropLast()
+        let funded = inner.first { funds.balances[Int(chosen.account(withTurn: $0))] >= 2 * BankSource.largestAmount }
+        return funded ?? inner.first ?? turns.first
+    }
+
+    /// Takes the ``shapes`` and a plain race in turn; nil for the plain one.
+    private func specialRace(inTurn turn: UInt32, for amount: Int64, of money: Int64) -> SecondTry? {
+        let place = (races[turn]?.answered ?? 0) % (shapes.count + 1)
         // Only neighbours pay back, so this must be as small as a transfer of the load.
-        if let localDistance, mayBeLocal, amount <= BankSource.largestAmount, from + localDistance < accounts {
-            return SecondTry(key: .init(.race, turn), from: from, to: from + localDistance, amount: amount)
-        }
+        guard place < shapes.count, amount <= BankSource.largestAmount else { return nil }
+        let race = shapes[place].race(inTurn: turn, from: chosen.account(withTurn: turn), for: amount)
+        return race.cost < money && race.accounts.allSatisfy { $0 < accounts } ? race : nil
+    }
+
+    private func race(inTurn turn: UInt32, for amount: Int64) -> SecondTry {
+        let from = chosen.account(withTurn: turn)
         let to = chosen.account(withTurn: turn ^ 1)
         let other = 2 * from &- to
         return SecondTry(

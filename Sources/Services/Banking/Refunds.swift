@@ -12,7 +12,7 @@ struct Refunds: Sendable {
     mutating func record(_ transfer: TransferRecord, for purpose: SecondTry.Purpose) {
         guard transfer.outcome != .aborted else { return }
         let isCommitted = transfer.outcome == .committed
-        let isToNeighbour = abs(Int(transfer.from) - Int(transfer.to)) == 1
+        let isToNeighbour = transfer.receivers == 1 && abs(Int(transfer.from) - Int(transfer.to)) == 1
         if purpose == .repetition || purpose == .funding || !isToNeighbour {
             if isCommitted { transfer.forEachChange { keptChanges[UInt32($0), default: 0] += $1 } }
             return

@@ -52,8 +52,8 @@ struct SecondTries: Sendable {
         self.salt = salt
     }
 
-    mutating func adopt(_ scope: ScopeOfTries, localDistance: UInt32?) {
-        drains.localDistance = localDistance
+    mutating func adopt(_ scope: ScopeOfTries, shapes: [TransferShape]) {
+        drains.shapes = shapes
         patience.isShared = scope.isShared
         drains.chosen.adopt(scope)
     }
@@ -200,7 +200,7 @@ struct SecondTries: Sendable {
             SecondTry(key: .init(.repetition, $0), from: $1.from, to: $1.to, receivers: $1.receivers, amount: $1.amount)
         }
         // Attempts without an answer may have spent the money.
-        let covered = repeats.filter { $0.amount * Int64($0.receivers) <= ledger.balances[$0.from, default: .max] }
+        let covered = repeats.filter { $0.cost <= ledger.balances[$0.from, default: .max] }
         return covered.filter { attempts(at: $0).last?.transfer.outcome != .committed }
     }
 

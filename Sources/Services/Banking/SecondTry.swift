@@ -38,6 +38,8 @@ struct SecondTry: Sendable {
     /// How many attempts go out at the same time.
     var copies: UInt64 { key.purpose == .race ? UInt64(Races.payments) : 1 }
 
+    var cost: Int64 { amount * Int64(receivers) }
+
     var accounts: [UInt32] { [from] + Array(to..<to + UInt32(receivers)) }
 
     func operations(inWave wave: UInt16, salt: UInt32) -> [BankOperation] {

@@ -7,6 +7,7 @@ import Testing
 struct AskedPayment {
     let from: Int
     let to: Int
+    let receivers: Int
     let amount: Int64
     let id: UInt64
     /// What a check of funds without a lock finds: in a race, the payer's balance before the wave.
@@ -19,9 +20,10 @@ struct AskedPayment {
 
     /// Pays if the balance and the credit cover the amount.
     func settle(in balances: inout [Int64], credit: Int64 = 0) -> Completion<BankResult> {
-        guard amount <= balances[from] + credit else { return .answered(.aborted(.insufficientFunds)) }
-        balances[from] -= amount
-        balances[to] += amount
+        let cost = amount * Int64(receivers)
+        guard cost <= balances[from] + credit else { return .answered(.aborted(.insufficientFunds)) }
+        balances[from] -= cost
+        for payee in to..<to + receivers { balances[payee] += amount }
         return .answered(.committed)
     }
 }
@@ -46,11 +48,12 @@ extension BankJudge {
                 var end = Completion<BankResult>.failed(.rejected)
                 switch operation {
                 case _ where outage.contains(wave): break
-                case .transfer(let id, let from, let to, _, let amount):
+                case .transfer(let id, let from, let to, let count, let amount):
                     #expect(ids.insert(id).inserted)
                     let seen = (tries.hasRaces ? before : balances)[Int(from)]
                     let payment = AskedPayment(
-                        from: Int(from), to: Int(to), amount: amount, id: id, unlockedBalance: seen,
+                        from: Int(from), to: Int(to), receivers: Int(count), amount: amount, id: id,
+                        unlockedBalance: seen,
                         hasIncoming: tries.hasRaces && payees.contains(from))
                     end = bank(payment, &balances)
                 case .balances where hidesDebts && balances.contains { $0 < 0 }: break

@@ -83,6 +83,14 @@ struct BankSampleTests {
         #expect(found == (lacksLock ? ["no-overdraft violated"] : []))
     }
 
+    @Test("a load with payouts has races of payouts", arguments: ["payout", "payout=1,local=1"], [false, true])
+    func payoutRaces(mix: String, lacksLock: Bool) throws {
+        let found = try objections(mix: mix) {
+            $0.settle(in: &$1, credit: lacksLock && $0.receivers > 1 ? $0.unlockedBalance - $1[$0.from] : 0)
+        }
+        #expect(found == (lacksLock ? ["no-overdraft violated"] : []))
+    }
+
     @Test("a payment that skips the check after it has lost twice is a violation")
     func lastRetry() throws {
         let found = try objections {
