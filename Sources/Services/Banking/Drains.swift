@@ -126,7 +126,7 @@ struct Drains: Sendable {
     /// Takes the ``shapes`` and a plain race in turn; nil for the plain one.
     private func specialRace(inTurn turn: UInt32, for amount: Int64, of money: Int64) -> SecondTry? {
         let place = (races[turn]?.answered ?? 0) % (shapes.count + 1)
-        // Only neighbours pay back, so this must be as small as a transfer of the load.
+        // Without an answer it can't be paid back, so it must be as small as a transfer of the load.
         guard place < shapes.count, amount <= BankSource.largestAmount else { return nil }
         let race = shapes[place].race(inTurn: turn, from: chosen.account(withTurn: turn), for: amount)
         return race.cost < money && race.accounts.allSatisfy { $0 < accounts } ? race : nil

@@ -85,9 +85,14 @@ struct BankSampleTests {
 
     @Test("a load with payouts has races of payouts", arguments: ["payout", "payout=1,local=1"], [false, true])
     func payoutRaces(mix: String, lacksLock: Bool) throws {
-        let found = try objections(mix: mix) {
-            $0.settle(in: &$1, credit: lacksLock && $0.receivers > 1 ? $0.unlockedBalance - $1[$0.from] : 0)
+        var left: [Int64] = []
+        let found = try objections(mix: mix) { payment, balances in
+            defer { left = balances }
+            let isUnlocked = lacksLock && payment.receivers > 1
+            return payment.settle(
+                in: &balances, credit: isUnlocked ? payment.unlockedBalance - balances[payment.from] : 0)
         }
+        #expect(Set(left) == [1_000])
         #expect(found == (lacksLock ? ["no-overdraft violated"] : []))
     }
 
@@ -131,7 +136,7 @@ struct BankSampleTests {
         var notice = ""
         func bank(_ payment: AskedPayment, _ balances: inout [Int64]) -> Completion<BankResult> {
             touched.formUnion([payment.from, payment.to])
-            return payment.settle(in: &balances)
+            return payment.isRefund ? .answered(.aborted(.insufficientFunds)) : payment.settle(in: &balances)
         }
         _ = try objections(
             mix: "transfer=1,local=1", ask: { notice = $0.noticeOfUndoing(during: underWay) ?? "" }, bank)
