@@ -38,7 +38,9 @@ extension LoadSession {
         } catch {
             return skipSecondTries(because: "the check after the load couldn't connect: \(error)")
         }
-        rivals?.connect(with: read) { [unowned self] areEnough in
+        rivals?.connect(with: read) { [unowned self] in
+            disconnectLoad()
+        } then: { [unowned self] areEnough in
             guard phase == .epilogue else { return }
             guard areEnough else {
                 return skipSecondTries(
@@ -46,6 +48,14 @@ extension LoadSession {
             }
             service.adoptRivals(of: self)
             sendSecondTries(wave: 0)
+        }
+    }
+
+    /// Only for a server that lacks room, because closing a connection may free a lock that the tries should find.
+    private func disconnectLoad() {
+        for client in 0..<share.clients.count {
+            driver.cut(client, from: Array(0..<RivalClients.nodes(in: plan)))
+            driver.cut(client, from: [])
         }
     }
 

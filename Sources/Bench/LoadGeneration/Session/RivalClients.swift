@@ -9,7 +9,7 @@ import Records
 /// out unless that is answered: a write that waits on a silent connection could happen after the run.
 final class RivalClients {
     private static let patience = UInt64.seconds(30)
-    private static let pause = UInt64.milliseconds(100)
+    private static let pause = UInt64.milliseconds(250)
 
     let driver: any Driver
     let answerSource: AnswerSource
@@ -30,7 +30,7 @@ final class RivalClients {
         return plan.clients..<plan.clients + (wanted + round - 1) / round * round
     }
 
-    private static func nodes(in plan: PlannedTrial) -> Int {
+    static func nodes(in plan: PlannedTrial) -> Int {
         max(1, plan.connect.isEmpty ? plan.nodes : plan.connect.count)
     }
 
@@ -52,8 +52,10 @@ final class RivalClients {
 
     /// Repeats the read until half of the clients have an answer, or the patience ends.
     ///
-    /// - Parameter done: learns whether there are enough clients for a race.
-    func connect(with read: any Sendable, then done: @escaping (Bool) -> Void) {
+    /// - Parameters:
+    ///   - makeRoom: called before each repetition.
+    ///   - done: learns whether there are enough clients for a race.
+    func connect(with read: any Sendable, makeRoom: @escaping () -> Void, then done: @escaping (Bool) -> Void) {
         let deadline = MonotonicClock.now() + Self.patience
         driver.report { [unowned self] client, _, _, isAnswered, now in
             if isAnswered { answered.insert(client) }
@@ -61,6 +63,7 @@ final class RivalClients {
             guard awaited == 0 else { return }
             let isOver = 2 * answered.count >= numbers.count || now >= deadline
             order = Self.order(of: answered, nodes: nodes)
+            if !isOver { makeRoom() }
             loop.alarms.set(at: isOver ? now : now + Self.pause) { [unowned self] _ in
                 guard !isStopped else { return }
                 if isOver { done(answered.count > 1) } else { askUnanswered(read) }

@@ -34,9 +34,11 @@ struct RacingBankTests {
         #expect(result.status == 4 && result.output.contains("overdraft: account"), "\(result.testDescription)")
     }
 
-    @Test("an honest bank passes")
-    func honest() async throws {
-        let result = try await run("none", "paxos-commit")
+    @Test(
+        "an honest bank passes, also if the load has all its connections",
+        arguments: [("none", "paxos-commit"), ("four-connections", "2pc --clients 4")])
+    func honest(way: String, flags: String) async throws {
+        let result = try await run(way, flags)
         #expect(result.status == 0, "\(result.testDescription)")
     }
 

@@ -57,11 +57,14 @@ async def answer(connection, words):
 
 
 async def serve(reader, writer):
-    is_refused = flaw == "full" and counts["prepared"] > 0
+    room = {"full": 0, "four-connections": 4}.get(flaw, 1000)
+    is_refused = counts["connections"] >= room and counts["prepared"] > 0
+    counts["connections"] += 1
     while not is_refused and (head := await reader.readline()):
         lines = [(await reader.readline()).decode().strip() for _ in range(2 * int(head[1:]))]
         words = [int(word) if word.isdigit() else word for word in lines[1::2]]
         writer.write(f"{await answer(writer, words)}\r\n".encode())
+    counts["connections"] -= 1
     writer.close()
 
 
