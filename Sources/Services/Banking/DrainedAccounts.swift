@@ -8,10 +8,13 @@ struct DrainedAccounts: Sendable {
     private static let sampledBlocks = 8
     /// Eight consecutive accounts cover all participants.
     private static let pairsOfBlock = 4
-    private static let mostSampledPairs = 96
+    /// This covers the default number of accounts.
+    private static let mostSuspects = 512
 
     private let accounts: UInt32
     private var pairs: Set<UInt32> = []
+    /// Further pairs of a sample, by the reason of an abort. So frequent conflicts can't crowd out a rare fault.
+    private var suspects: [AbortReason?: Set<UInt32>] = [:]
     /// Nil unless a judge expects the drains.
     private var scope: ScopeOfTries?
 
@@ -30,15 +33,25 @@ struct DrainedAccounts: Sendable {
         }
     }
 
-    /// Takes a transfer of the load. A sample adds the payers whose reservations may have had to be undone.
-    mutating func note(_ transfer: TransferRecord, isRefused: Bool) {
+    /// Takes a transfer of the load. A sample adds the accounts whose locks or reservations may have had to be undone.
+    mutating func note(_ transfer: TransferRecord, abortedFor reason: AbortReason?) {
         guard let scope else { return }
         guard scope.isSample else { return transfer.forEachChange { account, _ in pairs.insert(UInt32(account / 2)) } }
-        let isSuspect = transfer.outcome != .committed && !isRefused
-        if isSuspect, pairs.count < Self.mostSampledPairs { pairs.insert(transfer.from / 2) }
+        guard transfer.outcome != .committed, reason != .insufficientFunds else { return }
+        transfer.forEachChange { account, _ in
+            guard suspects[reason, default: []].count < Self.mostSuspects else { return }
+            suspects[reason, default: []].insert(UInt32(account / 2))
+        }
     }
 
-    func turns(after funds: FinalFunds) -> [UInt32] {
+    /// Whether a turn has races and relays. A suspect only shows that nothing is stuck.
+    func isFull(_ turn: UInt32) -> Bool { pairs.contains(turn / 2) }
+
+    func fullTurns(after funds: FinalFunds) -> [UInt32] { turns(of: pairs, after: funds) }
+
+    func turns(after funds: FinalFunds) -> [UInt32] { turns(of: pairs.union(suspects.values.joined()), after: funds) }
+
+    private func turns(of pairs: Set<UInt32>, after funds: FinalFunds) -> [UInt32] {
         pairs.sorted().flatMap { pair -> [UInt32] in
             let both = [2 * pair, 2 * pair + 1]
             let isRich = both.contains { funds.balances[Int(account(withTurn: $0))] > Self.richestOfSample }

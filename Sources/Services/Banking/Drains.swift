@@ -33,10 +33,10 @@ struct Drains: Sendable {
     }
 
     /// Takes a transfer of the load.
-    mutating func note(_ transfer: TransferRecord, isRefused: Bool) {
-        chosen.note(transfer, isRefused: isRefused)
+    mutating func note(_ transfer: TransferRecord, abortedFor reason: AbortReason?) {
+        chosen.note(transfer, abortedFor: reason)
         guard !chosen.isSample, transfer.amount <= BankSource.largestAmount else { return }
-        if isRefused { namesLackOfFunds = true }
+        if reason == .insufficientFunds { namesLackOfFunds = true }
         ordinaryTransfers.all += 1
         if transfer.outcome != .committed { ordinaryTransfers.uncommitted += 1 }
     }
@@ -82,9 +82,9 @@ struct Drains: Sendable {
     func open(after funds: FinalFunds, balance: (UInt32) -> Int64) -> [SecondTry] {
         let blindOverdrafts = blindOverdrafts
         var donors = (0..<accounts).filter { balance($0) > 0 }
-        let turns = chosen.turns(after: funds)
-        let longestTurn = longestTurn(among: turns, after: funds)
-        return turns.compactMap { turn in
+        let fullTurns = chosen.fullTurns(after: funds)
+        let longestTurn = longestTurn(among: fullTurns, after: funds)
+        return chosen.turns(after: funds).compactMap { turn in
             guard !ended.contains(turn), !isTooRich(turn, balance) else { return nil }
             let from = chosen.account(withTurn: turn)
             let to = chosen.account(withTurn: turn ^ 1)
@@ -97,9 +97,9 @@ struct Drains: Sendable {
             // A race would empty an account that has less than 3.
             let dueRaces = money < 3 ? 1 : min(blindOverdrafts, Self.mostRaces)
             let own = races[turn] ?? Races()
-            let lacksEvidence = !own.areConclusive && own.answered < dueRaces
+            let lacksEvidence = chosen.isFull(turn) && !own.areConclusive && own.answered < dueRaces
             let goesOn = turn == longestTurn && money >= 3 && own.aborted < dueRaces
-            let racesForThirds = turn == turns.last && money >= 10 && own.aborted < dueRaces
+            let racesForThirds = turn == fullTurns.last && money >= 10 && own.aborted < dueRaces
             if lacksEvidence || goesOn || racesForThirds, money <= piece.largest {
                 let amount = money / (lacksEvidence || goesOn ? 2 : 3) + 1
                 let special = lacksEvidence ? nil : specialRace(inTurn: turn, for: amount, of: money)

@@ -60,7 +60,7 @@ struct SecondTries: Sendable {
 
     /// Takes a transfer of the load.
     mutating func note(_ transfer: TransferRecord, abortedFor reason: AbortReason?) {
-        drains.note(transfer, isRefused: reason == .insufficientFunds)
+        drains.note(transfer, abortedFor: reason)
         if transfer.outcome == .aborted, reason != .insufficientFunds { lures.expectsAborts = true }
         guard !drains.chosen.isSample, transfer.outcome != .committed, reason != .noSuchAccount else { return }
         if reason == .insufficientFunds { doubted.note(refusal: transfer) } else { doubted.note(abort: transfer) }
@@ -150,7 +150,7 @@ struct SecondTries: Sendable {
     }
 
     private func dueRelays(after funds: FinalFunds) -> [SecondTry] {
-        let odd = drains.chosen.turns(after: funds).filter { $0 % 2 == 1 && $0 < funds.balances.count }
+        let odd = drains.chosen.fullTurns(after: funds).filter { $0 % 2 == 1 && $0 < funds.balances.count }
         let ledger = ledgerBeforeRefunds ?? ledger
         return lures.relays(by: odd) { ledger.balance(of: $0, after: funds) }
     }
@@ -299,7 +299,7 @@ struct SecondTries: Sendable {
         if let payment = lures.taken.first {
             return "after the load, account \(payment.from) spent the money of a transfer that didn't commit"
         }
-        if drains.chosen.isSample, drains.chosen.turns(after: funds).isEmpty {
+        if drains.chosen.isSample, drains.chosen.fullTurns(after: funds).isEmpty {
             return
                 "the funds weren't tested, because accounts with over \(DrainedAccounts.richestOfSample) are spared; "
                 + "a larger --key-count opens new ones"

@@ -10,7 +10,7 @@ struct BankSampleTests {
     /// The verdicts that aren't `correct`.
     private func objections(
         accounts: Int = 1_000, mix: String = "transfer", lastWave: Int = .max, suspect: UInt32? = nil, rich: Int = 0,
-        ask: (BankJudge) -> Void = { _ in },
+        conflicts: UInt32 = 0, ask: (BankJudge) -> Void = { _ in },
         _ bank: (AskedPayment, inout [Int64]) -> Completion<BankResult>
     ) throws -> [String] {
         var options = WorkloadOptions(mix: try OperationMix(parsing: mix), keyCount: accounts)
@@ -26,7 +26,10 @@ struct BankSampleTests {
         for _ in 0..<2 { record(.balances(first: 0, count: UInt32(balances.count)), .values(balances)) }
         record(.transfer(id: 1, from: 1, to: 2, amount: 5), .committed)
         record(.transfer(id: 2, from: 2, to: 1, amount: 5), .committed)
-        if let suspect { record(.transfer(id: 4, from: suspect, to: 0, amount: 5), .aborted(.lockConflict)) }
+        for from in 0..<conflicts {
+            record(.transfer(id: 9 + UInt64(from), from: from, to: from + 1, amount: 5), .aborted(.lockConflict))
+        }
+        if let suspect { record(.transfer(id: 4, from: suspect, to: suspect + 1, amount: 5), .aborted(.unavailable)) }
         judge.answerSecondTries(from: balances, endingAt: lastWave, bank)
         ask(judge)
         let verdicts = judge.verdicts(budgetNanoseconds: .seconds(60))
@@ -63,6 +66,14 @@ struct BankSampleTests {
     func reservation() throws {
         let found = try objections(suspect: 77) { $0.settle(in: &$1, credit: $0.from == 77 ? -5 : 0) }
         #expect(found == ["true-refusals unknown"])
+    }
+
+    @Test("many conflicts hide no account that an abort has left wrong", arguments: [901, 1_401, 1_402])
+    func manySuspects(wrong: Int) throws {
+        let found = try objections(accounts: 1_500, suspect: 1_401, conflicts: 1_200) {
+            $0.settle(in: &$1, credit: $0.from == wrong ? 1 : 0)
+        }
+        #expect(found == ["no-overdraft violated"])
     }
 
     @Test("rich accounts aren't emptied, and a pass needs others", arguments: [500, 1_000])

@@ -2,8 +2,8 @@ import ProtocolKit
 
 extension SystemNotes {
     private static let testAccounts = """
-        With `--connect`, use test accounts. After the load, up to 192 of them are emptied and paid back, to test \
-        the check of funds. Those with over 10,000 are spared.
+        With `--connect`, use test accounts. After the load, 64 of them are emptied and paid back, to test \
+        the check of funds. So are those of aborted or unanswered transfers. Accounts with over 10,000 are spared.
         """
 
     /// The load, the verdict and the commands that all banks share.
