@@ -10,10 +10,11 @@ import Verification
 struct Lures: Sendable {
     private static let dueAborts = 20
     /// These count the passes that were answered. A slow bank needs only the fewest.
-    private static let mostPasses = 64
+    private static let mostPasses = 128
     private static let fewestPasses = 4
     private static let longestRelaying = UInt64.seconds(5)
 
+    private let accounts: UInt32
     var areWanted = true
     /// Whether the load has had aborts for another reason than a lack of funds.
     var expectsAborts = false
@@ -26,6 +27,8 @@ struct Lures: Sendable {
     private var paid: [UInt32: TransferRecord] = [:]
     /// The accounts that have got money back since.
     private var repaid: Set<UInt32> = []
+
+    init(accounts: Int) { self.accounts = UInt32(accounts) }
 
     mutating func record(_ attempt: TransferRecord, abortedFor reason: AbortReason?, at key: SecondTry.Key) {
         let isCommitted = attempt.outcome == .committed
@@ -59,26 +62,40 @@ struct Lures: Sendable {
     /// A neighbour that a race may pay meanwhile sends none, because it might then afford it.
     func added(to tries: [SecondTry], balance: (UInt32) -> Int64) -> [SecondTry] {
         guard areWanted else { return tries }
+        let payers = Set(tries.map { $0.from })
         let payees = Set(tries.compactMap { $0.otherPayee })
         return tries.flatMap { own -> [SecondTry] in
             let turn = own.key.number
             guard own.key.purpose == .overdraft, !asked.contains(turn), !payees.contains(own.to) else { return [own] }
+            guard let next = payee(of: own.from, luredBy: own.to), !payers.contains(next) else { return [own] }
             let amount = balance(own.to) + own.amount + 1
             guard amount <= BankOperation.amountLimit else { return [own] }
-            return [SecondTry(key: .init(.lure, turn), from: own.to, to: own.from, amount: amount), own]
+            return [
+                SecondTry(key: .init(.lure, turn), from: own.to, to: own.from, amount: amount),
+                SecondTry(key: own.key, from: own.from, to: next, amount: own.amount),
+            ]
         }
     }
 
-    /// - Parameter accounts: odd ones, which the drains leave poor.
-    func relays(by accounts: [UInt32], balance: (UInt32) -> Int64) -> [SecondTry] {
+    /// The other neighbour, because opposite transfers deadlock a bank that locks the payer first.
+    private func payee(of account: UInt32, luredBy neighbour: UInt32) -> UInt32? {
+        guard accounts > 2 else { return neighbour }
+        let other = 2 * account &- neighbour
+        return other < accounts ? other : nil
+    }
+
+    /// - Parameter odd: the accounts that the drains leave poor. Every second one rests, so that no two relays meet.
+    func relays(by odd: [UInt32], balance: (UInt32) -> Int64) -> [SecondTry] {
         guard areWanted, expectsAborts, !hasRelayedEnough else { return [] }
-        let able = accounts.filter { balance($0 - 1) > 0 && balance($0) < BankOperation.amountLimit }
-        return able.flatMap { account in
-            [
-                SecondTry(key: .init(.lure, account), from: account - 1, to: account, amount: 1),
-                SecondTry(key: .init(.relay, account), from: account, to: account - 1, amount: balance(account) + 1),
-            ]
+        let all = odd.compactMap { account -> [SecondTry]? in
+            guard balance(account - 1) > 0, balance(account) < BankOperation.amountLimit else { return nil }
+            guard let next = payee(of: account, luredBy: account - 1) else { return nil }
+            let lure = SecondTry(key: .init(.lure, account), from: account - 1, to: account, amount: 1)
+            let relay = SecondTry(key: .init(.relay, account), from: account, to: next, amount: balance(account) + 1)
+            return [lure, relay]
         }
+        let first = all.count > 1 ? answeredPasses.count % 2 : 0
+        return stride(from: first, to: all.count, by: 2).flatMap { all[$0] }
     }
 
     /// The payments that committed beside a lure that didn't.

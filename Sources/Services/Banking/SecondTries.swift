@@ -38,7 +38,7 @@ struct SecondTries: Sendable {
     /// By payer.
     private var attempts: [UInt32: [Attempt]] = [:]
     private(set) var patience = Patience()
-    var lures = Lures()
+    var lures: Lures
     /// Why no try was sent.
     var obstacle: String?
     private var refunds = Refunds()
@@ -49,6 +49,7 @@ struct SecondTries: Sendable {
 
     init(accounts: Int, salt: UInt32) {
         drains = Drains(accounts: accounts)
+        lures = Lures(accounts: accounts)
         self.salt = salt
     }
 
@@ -169,15 +170,19 @@ struct SecondTries: Sendable {
             if busy.isDisjoint(with: drain.accounts) { tries.append(drain) }
             busy.formUnion(drain.accounts)
         }
-        return Self.withoutPayingPayees(tries)
+        return Self.withoutClashes(tries)
     }
 
     /// The other payee of a race must not pay meanwhile: a saga may credit it first, and take that back.
-    private static func withoutPayingPayees(_ tries: [SecondTry]) -> [SecondTry] {
+    /// Opposite transfers could deadlock.
+    private static func withoutClashes(_ tries: [SecondTry]) -> [SecondTry] {
         var payers: Set<UInt32> = []
         var payees: Set<UInt32> = []
+        var routes: Set<[UInt32]> = []
         return tries.filter {
+            guard !routes.contains([$0.to, $0.from]) else { return false }
             guard !payees.contains($0.from), $0.otherPayee.map(payers.contains) != true else { return false }
+            routes.insert([$0.from, $0.to])
             payers.insert($0.from)
             if let payee = $0.otherPayee { payees.insert(payee) }
             return true

@@ -226,11 +226,24 @@ struct BankDrainTests {
         #expect(found == (credit == 0 ? [] : ["no-overdraft violated"]))
     }
 
+    @Test("no wave has opposite transfers, which could deadlock", arguments: [3, 4, 5, 16])
+    func deadlocks(accounts: Int) throws {
+        var routes: Set<[Int]> = []
+        var purposes: Set<SecondTry.Purpose?> = []
+        let found = try objections(accounts: accounts, aborts: 1) {
+            routes.insert([$0.wave, $0.from, $0.to])
+            purposes.insert($0.purpose)
+            return $0.settle(in: &$1)
+        }
+        #expect(found.isEmpty && purposes.isSuperset(of: [.lure, .relay]))
+        #expect(routes.filter { routes.contains([$0[0], $0[2], $0[1]]) }.isEmpty)
+    }
+
     @Test("relays that are cut short or only fail are no pass")
     func missingRelays() throws {
         var first = Int.max
         let whole = try objections(aborts: 1) {
-            if $0.purpose == .relay { first = min(first, Int(UInt16(truncatingIfNeeded: $0.id >> 5))) }
+            if $0.purpose == .relay { first = min(first, $0.wave) }
             return $0.settle(in: &$1)
         }
         #expect(whole.isEmpty)

@@ -16,6 +16,7 @@ struct AskedPayment {
     let hasIncoming: Bool
 
     var purpose: SecondTry.Purpose? { SecondTry.purpose(ofID: id) }
+    var wave: Int { Int(UInt16(truncatingIfNeeded: id >> 5)) }
     var isRefund: Bool { purpose == .refund }
 
     /// Pays if the balance and the credit cover the amount.
