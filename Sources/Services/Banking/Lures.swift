@@ -8,11 +8,11 @@ import Verification
 /// A bank may pass on only money that the payer has, and then abort for another reason. So after the ``Drains``,
 /// accounts ask to *relay* lures of 1, until enough of those have aborted.
 struct Lures: Sendable {
-    private static let dueAborts = 20
+    private static let dueAborts = 30
     /// These count the passes that were answered. A slow bank needs only the fewest.
     private static let mostPasses = 128
     private static let fewestPasses = 4
-    private static let longestRelaying = UInt64.seconds(5)
+    private static let longestRelaying = UInt64.seconds(10)
 
     private let accounts: UInt32
     var areWanted = true
@@ -20,6 +20,7 @@ struct Lures: Sendable {
     var expectsAborts = false
     private var aborts = 0
     private var answeredPasses: Set<Int> = []
+    private var latencies = (sum: UInt64(0), count: UInt64(0))
     private var relaying = (start: UInt64.max, end: UInt64.min)
     /// The next three are by the number of the turn. This has the wave of each lure that didn't commit.
     private var waves: [UInt32: Int] = [:]
@@ -35,7 +36,8 @@ struct Lures: Sendable {
         switch key.purpose {
         case .lure where attempt.amount == 1:
             if isCommitted || reason != nil { note(answered: attempt) }
-            if reason != nil { aborts += 1 }
+            // The first pass only measures the latency.
+            if reason != nil, answeredPasses.count > 1 { aborts += 1 }
             if attempt.outcome == .aborted { waves[key.number] = SecondTry.wave(of: attempt) }
         case .relay:
             if isCommitted { paid[key.number] = attempt }
@@ -50,6 +52,8 @@ struct Lures: Sendable {
 
     private mutating func note(answered lure: TransferRecord) {
         answeredPasses.insert(SecondTry.wave(of: lure))
+        latencies.sum += lure.returnedNanoseconds - min(lure.returnedNanoseconds, lure.invokedNanoseconds)
+        latencies.count += 1
         relaying.start = min(relaying.start, lure.invokedNanoseconds)
         relaying.end = max(relaying.end, lure.returnedNanoseconds)
     }
@@ -91,11 +95,19 @@ struct Lures: Sendable {
             guard balance(account - 1) > 0, balance(account) < BankOperation.amountLimit else { return nil }
             guard let next = payee(of: account, luredBy: account - 1) else { return nil }
             let lure = SecondTry(key: .init(.lure, account), from: account - 1, to: account, amount: 1)
-            let relay = SecondTry(key: .init(.relay, account), from: account, to: next, amount: balance(account) + 1)
+            var relay = SecondTry(key: .init(.relay, account), from: account, to: next, amount: balance(account) + 1)
+            relay.delayNanoseconds = delay(ofRelayBy: account)
             return [lure, relay]
         }
         let first = all.count > 1 ? answeredPasses.count % 2 : 0
         return stride(from: first, to: all.count, by: 2).flatMap { all[$0] }
+    }
+
+    /// The credit may come at any step of a lure. So relays are spread over its latency, and a quarter more for undoing.
+    private func delay(ofRelayBy account: UInt32) -> UInt64 {
+        let sixteenths = (7 * UInt64(account / 2) + 3 * UInt64(answeredPasses.count / 2)) % 20
+        let latency = latencies.sum / max(1, latencies.count)
+        return latency * sixteenths / 16
     }
 
     /// The payments that committed beside a lure that didn't.

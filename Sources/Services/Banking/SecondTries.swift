@@ -134,7 +134,10 @@ struct SecondTries: Sendable {
         guard ledger.unread.isEmpty else { return WaveOfTries(reads(among: UInt32(funds.balances.count))) }
         let tries = tries(inWave: wave, after: funds, isEnding: isEnding || wave >= Self.mostWaves)
         let operations = tries.flatMap { $0.operations(inWave: UInt16(wave), salt: salt) }
-        return WaveOfTries(operations, hasRaces: tries.contains { [.race, .lure].contains($0.key.purpose) })
+        var all = WaveOfTries(operations, hasRaces: tries.contains { [.race, .lure].contains($0.key.purpose) })
+        let delays = tries.flatMap { repeatElement($0.delayNanoseconds, count: Int($0.copies)) }
+        for (place, delay) in delays.enumerated() where delay > 0 { all.delays[place] = delay }
+        return all
     }
 
     private func tries(inWave wave: Int, after funds: FinalFunds, isEnding: Bool) -> [SecondTry] {

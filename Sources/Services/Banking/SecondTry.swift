@@ -34,6 +34,7 @@ struct SecondTry: Sendable {
     let amount: Int64
     /// Every second copy pays this account instead.
     var otherPayee: UInt32?
+    var delayNanoseconds: UInt64 = 0
 
     /// How many attempts go out at the same time.
     var copies: UInt64 { key.purpose == .race ? UInt64(Races.payments) : 1 }

@@ -88,8 +88,11 @@ final class RivalClients {
     /// The number of the client for an operation. It changes with the wave, because a client's node may go down.
     func number(at place: Int, inWave wave: Int) -> Int { numbers.lowerBound + order[(place + wave / 2) % order.count] }
 
-    func send(_ operation: any Sendable, _ id: OperationID, by number: Int, at now: UInt64) {
-        driver.invoke(number - numbers.lowerBound, id, erased: operation, at: now)
+    func send(_ operation: any Sendable, _ id: OperationID, by number: Int, at now: UInt64, after delay: UInt64?) {
+        guard let delay else { return driver.invoke(number - numbers.lowerBound, id, erased: operation, at: now) }
+        loop.alarms.set(at: now + delay) { [unowned self] due in
+            if !isStopped { send(operation, id, by: number, at: due, after: nil) }
+        }
     }
 
     func stop() {

@@ -307,7 +307,8 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
 
     func sendScripted(_ place: Int, _ id: OperationID, at now: UInt64) {
         if case .secondTries = part, let rivals {
-            return rivals.send(scripted[place], id, by: client(ofScripted: place), at: now)
+            return rivals.send(
+                scripted[place], id, by: client(ofScripted: place), at: now, after: latestTries.delays[place])
         }
         // Each attempt is a new write, to the key of the read at its place.
         if part == .rewrites, let side { scripted[place] = side.rewrite(at: place) }

@@ -41,6 +41,8 @@ package struct WaveOfTries {
     package let operations: [any Sendable]
     /// Whether neighbours in the list must be under way at the same time.
     package let hasRaces: Bool
+    /// How long some operations wait before they are sent, by their places, in nanoseconds.
+    package var delays: [Int: UInt64] = [:]
     /// The waves since one got further.
     package var idleWaves = 0
 

@@ -18,14 +18,14 @@ def lock_of(payer, connection):
 
 async def transfer(connection, number, payer, payee, amount, _payees=1):
     is_after_load = number & 1 << 31
-    if flaw == "spends-prepared" and amount > 1 and is_after_load:
-        await asyncio.sleep(0.01)
+    step = 0.01 if is_after_load and flaw not in ("none", "four-connections") else 0
     async with lock_of(payer, connection):
         credit = incoming[payer] if flaw == "spends-prepared" else 0
         if balances[payer] + credit < amount:
             return "+ABORTED insufficient-funds"
+        await asyncio.sleep(step)
         incoming[payee] += amount
-        await asyncio.sleep(0.03 if is_after_load else 0)
+        await asyncio.sleep(3 * step)
         incoming[payee] -= amount
         counts["prepared"] += 1
         if counts["prepared"] % 5 == 0 and (amount == 1 or not is_after_load):
