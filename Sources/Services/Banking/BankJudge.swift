@@ -257,8 +257,7 @@ public struct BankJudge: HistoryJudge {
             all[0].basis += "; \(refusals.secondTries.payers) accounts tried after the load"
         }
         guard isShared, let finalFunds, let debts = refusals.secondTries.debts(after: finalFunds) else { return all }
-        all[0].basis += "; " + refusals.secondTries.balancesToRestore(after: finalFunds)
-        let remark = "\(debts); report.md has the balances to restore"
+        let remark = "\(debts); the trial's warnings list the balances to restore"
         // A report may show any one of the objections alone.
         return all.map { JudgedProperty(property: $0.property, verdict: $0.verdict.adding(remark), basis: $0.basis) }
     }
@@ -366,7 +365,13 @@ extension BankJudge: DoubtingJudge {
         return refusals.secondTries.noticeOfRefunds(after: finalFunds, busy: busy)
     }
 
-    package var warningOfLateTries: String? { isShared ? refusals.secondTries.warningOfUnanswered : nil }
+    package var warningOfLateTries: String? {
+        guard isShared, let finalFunds else { return nil }
+        let tries = refusals.secondTries
+        let causes = [tries.debts(after: finalFunds), tries.warningOfUnanswered].compactMap { $0 }
+        guard !causes.isEmpty else { return nil }
+        return (causes + [tries.balancesToRestore(after: finalFunds)]).joined(separator: "; ")
+    }
 }
 
 extension BankJudge: ListingJudge {

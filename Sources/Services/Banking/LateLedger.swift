@@ -9,8 +9,8 @@ struct FinalFunds {
     func least(of account: Int) -> Int64 { balances[account] &- margins[account] }
 
     func listing(_ accounts: Set<UInt32>) -> String {
-        let listed = accounts.sorted().map { "account \($0) had \(balances[Int($0)])" }
-        return "at the end of the load, " + listed.joined(separator: ", ")
+        let listed = accounts.sorted().map { "\($0)=\(balances[Int($0)])" }
+        return "balances to restore, as ACCOUNT=BALANCE: " + listed.joined(separator: " ")
     }
 }
 
@@ -40,6 +40,9 @@ struct LateLedger: Sendable {
         balances[account] = balance
         if balance < 0, overdrafts[account] == nil { overdrafts[account] = balance }
     }
+
+    /// The accounts of the attempts without an answer.
+    var unanswered: Set<UInt32> { Set(margins.keys) }
 
     var hasOverdraft: Bool { !overdrafts.isEmpty }
 

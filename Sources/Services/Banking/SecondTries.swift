@@ -277,7 +277,7 @@ struct SecondTries: Sendable {
     private func accountsToRestore(after funds: FinalFunds) -> Set<UInt32> {
         let changed = ledger.balances.filter { $0.value != funds.balances[Int($0.key)] }.keys
         let indebted = refunds.open(by: ledger, since: funds, largest: .max).flatMap { $0.accounts }
-        return ledger.unread.union(changed).union(indebted)
+        return ledger.unread.union(changed).union(indebted).union(ledger.unanswered)
     }
 
     /// Lists each account that a try may touch, because some tries are still under way.

@@ -32,6 +32,7 @@ final class SignalWatch {
         source.setEventHandler(handler: Self.handler(interruption, message, reading: ends[0]))
         source.activate()
         interruption.onReport { Terminal.note($0) }
+        interruption.onWarning { Terminal.warn([$0]) }
         if let exchange = Launch.job?.exchange {
             exchange.onStop {
                 guard interruption.request() else { return }

@@ -10,6 +10,14 @@ import UserText
 @testable import Reporting
 
 @Suite struct ReportTests {
+    @Test("Markdown has the warnings about running servers") func warningsAboutServers() throws {
+        var results = Fixtures.results
+        results.records[0].plan.subject = .external
+        results.records[0].plan.connect = ["127.0.0.1:7000"]
+        results.records[0].warnings = ["not all money was paid back"]
+        #expect(try Report.render(results, format: .markdown).contains("not all money was paid back"))
+    }
+
     @Test("a written folder renders again to the same bytes", .slow) func again() throws {
         let temporary = try TemporaryFolder()
         let path = "\(temporary.path)/results"

@@ -181,10 +181,11 @@ struct BankDrainTests {
 
     @Test("a bank that stays down gets a list of the balances to restore")
     func lastingOutage() throws {
-        var basis = ""
-        let found = try objections(outage: 6..<1_000, inspect: { basis = $0[0].basis }, { $0.settle(in: &$1) })
+        var warning = ""
+        let found = try objections(
+            outage: 6..<1_000, ask: { warning = $0.warningOfLateTries ?? "" }, { $0.settle(in: &$1) })
         #expect(found == ["true-refusals unknown"])
-        #expect(basis.contains("account 0 had 1000, account 1 had 1000"))
+        #expect(warning.contains(" 0=1000 1=1000"))
     }
 
     @Test("a user learns of transfers that may still happen, and of the balances", arguments: [false, true])
@@ -196,9 +197,10 @@ struct BankDrainTests {
             return losesOne && asked == 1 ? .indeterminate(.timedOut) : payment.settle(in: &balances)
         }
         _ = try objections(accounts: 2, ask: { judge = $0 }, bank)
-        #expect(judge?.warningOfLateTries?.hasSuffix(": 501 from account 0 to account 1") == (losesOne ? true : nil))
+        let end = ": 501 from account 0 to account 1; balances to restore, as ACCOUNT=BALANCE: 0=1000 1=1000"
+        #expect(judge?.warningOfLateTries?.hasSuffix(end) == (losesOne ? true : nil))
         #expect(
-            judge?.noticeOfUndoing(during: WaveOfTries())?.contains("account 0 had 1000, account 1 had 1000\n") == true)
+            judge?.noticeOfUndoing(during: WaveOfTries())?.contains(" 0=1000 1=1000\n") == true)
     }
 
     @Test(

@@ -151,7 +151,7 @@ struct BankSampleTests {
         }
         _ = try objections(
             mix: "transfer=1,local=1", ask: { notice = $0.noticeOfUndoing(during: underWay) ?? "" }, bank)
-        #expect(touched.filter { !notice.contains("account \($0) had 1000") }.isEmpty)
+        #expect(touched.filter { !notice.contains(" \($0)=1000") }.isEmpty)
     }
 
     @Test("there is no pass without the tries")

@@ -295,7 +295,10 @@ extension ClusterTrial {
         seen.load?.overtimeNanoseconds = MonotonicClock.now() - windowEnd
         load.finish(insisting: waiting && seen.needsFinalReads, environment.interruption)
         let status = load.status()
-        if let warning = status.warningOfLateTries { seen.notes.append(warning) }
+        if let warning = status.warningOfLateTries {
+            seen.notes.append(warning)
+            environment.interruption.warn(warning)
+        }
         seen.measured.serverErrors = status.serverErrors.isEmpty ? nil : status.serverErrors
         seen.load?.finalReads = status.lacksFinalState ? .unanswered : status.hasFinalReads ? .answered : .absent
         seen.load?.lacksRewrites = status.lacksRewrites

@@ -11,6 +11,7 @@ package final class Interruption: Sendable {
     private let handlers = Mutex<[@Sendable () -> Void]>([])
 
     private let reporter = Mutex<@Sendable (String) -> Void>({ _ in })
+    private let warner = Mutex<@Sendable (String) -> Void>({ _ in })
     private let pending = Mutex<[String: String]>([:])
     private let outer: Interruption?
 
@@ -25,6 +26,11 @@ package final class Interruption: Sendable {
 
     /// Sets where reports go. By default they are dropped.
     package func onReport(_ show: @escaping @Sendable (String) -> Void) { reporter.withLock { $0 = show } }
+
+    /// Shows a warning about the user's servers at once, because not every command prints those of its trials.
+    package func warn(_ text: String) { (outer ?? self).warner.withLock { $0 }(text) }
+
+    package func onWarning(_ show: @escaping @Sendable (String) -> Void) { warner.withLock { $0 = show } }
 
     /// The messages that the user must see if the process ends at once.
     package var lastWords: [String] { pending.withLock { $0.values.sorted() } }

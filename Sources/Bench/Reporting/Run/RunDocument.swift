@@ -66,6 +66,13 @@ enum RunDocument {
             + FaultEffects.blocks(of: results.records, after: Answers.mostFaults)
             + FaultSection.blocks(of: results.records)
             + RecoverySection.blocks(of: results.records) + LockFailureTable.blocks(of: results.run.lockFailures ?? [])
+            + warnings(results.records.filter(\.plan.subject.sharesServers))
+    }
+
+    /// These may say what a trial has left on a user's servers.
+    private static func warnings(_ records: [TrialRecord]) -> [Block] {
+        let lines = records.flatMap { record in record.warnings.map { "Trial \(record.plan.number): \($0)" } }
+        return lines.isEmpty ? [] : [.section("Warnings", fold: .inMarkdown, [.notes(lines)])]
     }
 
     // MARK: Header

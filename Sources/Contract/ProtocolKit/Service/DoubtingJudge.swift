@@ -17,7 +17,7 @@ package protocol DoubtingJudge {
     /// Tells a user who has stopped the run what is being undone, and how to do that by hand.
     func noticeOfUndoing(during wave: WaveOfTries) -> String?
 
-    /// Names the tries that may still take effect on shared servers; nil if there are none.
+    /// Says how to undo the tries that remain, or may still take effect, on shared servers; nil if there are none.
     var warningOfLateTries: String? { get }
 }
 
