@@ -36,7 +36,7 @@ struct RacingBankTests {
 
     @Test(
         "an honest bank passes, also if the load has all its connections",
-        arguments: [("none", "paxos-commit"), ("four-connections", "2pc --clients 4")])
+        arguments: [("none", "paxos-commit"), ("six-connections", "2pc --clients 6")])
     func honest(way: String, flags: String) async throws {
         let result = try await run(way, flags)
         #expect(result.status == 0, "\(result.testDescription)")

@@ -18,7 +18,7 @@ def lock_of(payer, connection):
 
 async def transfer(connection, number, payer, payee, amount, _payees=1):
     is_after_load = number & 1 << 31
-    step = 0.01 if is_after_load and flaw not in ("none", "four-connections") else 0
+    step = 0.01 if is_after_load and flaw not in ("none", "six-connections") else 0
     async with lock_of(payer, connection):
         credit = incoming[payer] if flaw == "spends-prepared" else 0
         if balances[payer] + credit < amount:
@@ -57,7 +57,7 @@ async def answer(connection, words):
 
 
 async def serve(reader, writer):
-    room = {"full": 0, "four-connections": 4}.get(flaw, 1000)
+    room = {"full": 0, "six-connections": 6}.get(flaw, 1000)
     is_refused = counts["connections"] >= room and counts["prepared"] > 0
     counts["connections"] += 1
     while not is_refused and (head := await reader.readline()):
