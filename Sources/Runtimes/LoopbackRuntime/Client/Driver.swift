@@ -105,8 +105,11 @@ extension ClientHost: Driver {
         let (timeout, prefix) = (settings.timeoutNanoseconds, settings.keyPrefix)
         let isSpread = settings.spreadsClients
         let seat = { (number: Int) -> NodeID in
-            if isSpread { return members[number % members.count] }
-            return system.type.seat(ofClient: number, nodes: members.count) ?? preferred
+            let named = system.type.seat(ofClient: number, nodes: members.count)
+            guard isSpread, named == nil || system.type is any FreelySeatedSystem.Type else {
+                return named ?? preferred
+            }
+            return members[number % members.count]
         }
         let make = { (own: Int) in system.makeClient(first + own, members, seat(first + own), timeout, prefix) }
         host.setFactory(make)

@@ -6,3 +6,6 @@ extension PaxosCommitSystem {
         (node == NodeID(0) ? ["coordinator"] : []) + (role(of: node, nodes: nodes).map { [$0] } ?? [])
     }
 }
+
+// Each acceptor can coordinate.
+extension PaxosCommitSystem: FreelySeatedSystem {}
