@@ -4,6 +4,14 @@ import Testing
 
 @Suite("The clients of second tries")
 struct RivalClientsTests {
+    @Test("the clients of one node can race only if there is no other node")
+    func enough() {
+        #expect(!RivalClients.canRace([0, 2, 4, 6], nodes: 2))
+        #expect(!RivalClients.canRace([0], nodes: 1))
+        #expect(RivalClients.canRace([0, 2], nodes: 1))
+        #expect(RivalClients.canRace([0, 2], nodes: 3))
+    }
+
     @Test("each race has two clients of one node, and one of another", arguments: 2...7, 1...3)
     func order(nodes: Int, pairs: Int) {
         let clients = Set(0..<2 * nodes * pairs)

@@ -43,8 +43,9 @@ extension LoadSession {
         } then: { [unowned self] areEnough in
             guard phase == .epilogue else { return }
             guard areEnough else {
+                let place = RivalClients.nodes(in: plan) > 1 ? " to different nodes" : ""
                 return skipSecondTries(
-                    because: "the check after the load needs two more connections, and didn't get them")
+                    because: "the check after the load needs two more connections\(place), and didn't get them")
             }
             service.adoptRivals(of: self)
             sendSecondTries(wave: 0)

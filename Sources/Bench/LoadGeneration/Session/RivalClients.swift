@@ -42,6 +42,11 @@ final class RivalClients {
         return paired.prefix(1) + paired
     }
 
+    /// Whether there are two clients, and these began at two nodes if the system has several.
+    static func canRace(_ clients: Set<Int>, nodes: Int) -> Bool {
+        clients.count > 1 && Set(clients.map { $0 % nodes }).count >= min(2, nodes)
+    }
+
     init(of plan: PlannedTrial, on loop: EventLoop, makeDriver: (Range<Int>) throws -> any Driver) throws {
         self.loop = loop
         numbers = Self.numbers(in: plan)
@@ -50,7 +55,7 @@ final class RivalClients {
         answerSource = (driver as? any NodeNamingDriver)?.answerSource ?? AnswerSource()
     }
 
-    /// Repeats the read until half of the clients have an answer, or the patience ends.
+    /// Repeats the read until half of the clients have an answer and can race, or the patience ends.
     ///
     /// - Parameters:
     ///   - makeRoom: called before each repetition.
@@ -61,12 +66,13 @@ final class RivalClients {
             if isAnswered { answered.insert(client) }
             awaited -= 1
             guard awaited == 0 else { return }
-            let isOver = 2 * answered.count >= numbers.count || now >= deadline
+            let canRace = Self.canRace(answered, nodes: nodes)
+            let isOver = (canRace && 2 * answered.count >= numbers.count) || now >= deadline
             order = Self.order(of: answered, nodes: nodes)
             if !isOver { makeRoom() }
             loop.alarms.set(at: isOver ? now : now + Self.pause) { [unowned self] _ in
                 guard !isStopped else { return }
-                if isOver { done(answered.count > 1) } else { askUnanswered(read) }
+                if isOver { done(canRace) } else { askUnanswered(read) }
             }
         }
         askUnanswered(read)
