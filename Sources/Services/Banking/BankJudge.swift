@@ -344,7 +344,7 @@ extension BankJudge: DoubtingJudge {
 
     package var harmlessRead: any Sendable { BankOperation.balances(first: 0, count: 1) }
 
-    package mutating func noteObstacleToTries(_ reason: String) { refusals.secondTries.obstacle = reason }
+    package mutating func noteObstacleToTries(_ reason: String?) { refusals.secondTries.obstacle = reason }
 
     package func secondTries(inWave wave: Int, isEnding: Bool) -> WaveOfTries {
         guard scope != nil, let finalFunds else { return WaveOfTries() }

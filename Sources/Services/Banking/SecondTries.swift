@@ -39,7 +39,7 @@ struct SecondTries: Sendable {
     private var attempts: [UInt32: [Attempt]] = [:]
     private(set) var patience = Patience()
     var lures: Lures
-    /// Why no try was sent.
+    /// Why no try was sent, or why the tries show too little.
     var obstacle: String?
     private var refunds = Refunds()
     private var ledgerBeforeRefunds: LateLedger?
@@ -135,8 +135,12 @@ struct SecondTries: Sendable {
         let tries = tries(inWave: wave, after: funds, isEnding: isEnding || wave >= Self.mostWaves)
         let operations = tries.flatMap { $0.operations(inWave: UInt16(wave), salt: salt) }
         var all = WaveOfTries(operations, hasRaces: tries.contains { [.race, .lure].contains($0.key.purpose) })
-        let delays = tries.flatMap { repeatElement($0.delayNanoseconds, count: Int($0.copies)) }
-        for (place, delay) in delays.enumerated() where delay > 0 { all.delays[place] = delay }
+        var place = 0
+        for one in tries {
+            if one.delayNanoseconds > 0 { all.delays[place] = one.delayNanoseconds }
+            if one.key.purpose == .race { all.races.append(place..<place + Int(one.copies)) }
+            place += Int(one.copies)
+        }
         return all
     }
 
@@ -300,7 +304,7 @@ struct SecondTries: Sendable {
 
     /// Describes what the bank has failed to show; nil if all tries have succeeded.
     func doubt(after funds: FinalFunds) -> String? {
-        if let obstacle { return obstacle }
+        if let obstacle, !haveBegun { return obstacle }
         // A violation of another property has ended the tries.
         guard !ledger.hasOverdraft, wrongBalance(after: funds) == nil else { return nil }
         guard funds.balances.allSatisfy({ $0 >= 0 }) else { return nil }
@@ -321,7 +325,7 @@ struct SecondTries: Sendable {
             return "after the load, further transfers changed the sum of the balances by \(change)"
         }
         let open = (nextTries(after: funds) + nextRefunds(after: funds)).map { attempts(at: $0) }
-        if open.isEmpty, ledger.unread.isEmpty { return passingRefusal ?? lackOfRelays(after: funds) }
+        if open.isEmpty, ledger.unread.isEmpty { return passingRefusal ?? lackOfRelays(after: funds) ?? obstacle }
         guard let own = open.max(by: { $0.count < $1.count }), let last = own.last, own.count > 1,
             last.transfer.outcome != .committed, last.key.purpose == .refund || !refundsBeganEarly
         else {

@@ -27,11 +27,15 @@ package struct CompiledLoad: Sendable {
     ) throws -> LoadSession {
         try settings.loop.queue.sync {
             let session = try make(options, seat, settings)
-            session.makeDriver = { numbers in
+            session.makeDriver = { numbers, node in
                 var further = settings
                 further.firstClient = numbers.lowerBound
                 further.clients = numbers.count
                 further.spreadsClients = true
+                if let node {
+                    further.addresses = [settings.addresses[node]]
+                    further.preferred = NodeID(0)
+                }
                 return try makeDriver(options, further)
             }
             return session

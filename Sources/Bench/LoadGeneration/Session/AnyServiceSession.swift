@@ -11,9 +11,11 @@ protocol AnyServiceSession: AnyObject {
     var firstScriptClient: Int { get set }
     var doubtingJudge: (any DoubtingJudge)? { get }
     var latestTries: WaveOfTries { get }
+    /// Nil unless this generator sends second tries to several nodes.
+    var raceReach: RaceReach? { get }
     /// Sends the second tries through the session's ``RivalClients``.
     func adoptRivals(of session: LoadSession)
-    func noteObstacleToTries(_ reason: String)
+    func noteObstacleToTries(_ reason: String?)
     func sendScripted(_ place: Int, _ id: OperationID, at now: UInt64)
     /// Nil unless this generator puts a lock service's promise at stake in faults.
     func makeLockVisits() -> LockVisits?

@@ -164,6 +164,7 @@ extension LoadSession {
         abandon()
         driver.stop()
         rivals?.stop()
+        spareNodes?.stop()
     }
 
     /// Closes the connections. Nothing of the session runs afterwards.
@@ -171,6 +172,7 @@ extension LoadSession {
         loop.queue.sync {
             driver.stop()
             rivals?.stop()
+            spareNodes?.stop()
             loop.stop()
         }
     }

@@ -34,9 +34,9 @@ extension LoadSession {
     private func connectRivals(with read: any Sendable) {
         guard phase == .epilogue, let makeDriver else { return awaitConvergence() }
         do {
-            rivals = try RivalClients(of: plan, on: loop, makeDriver: makeDriver)
+            rivals = try RivalClients(of: plan, on: loop) { try makeDriver($0, nil) }
         } catch {
-            return skipSecondTries(because: "the check after the load couldn't connect: \(error)")
+            return endSecondTries(obstacle: "the check after the load couldn't connect: \(error)")
         }
         rivals?.connect(with: read) { [unowned self] in
             disconnectLoad()
@@ -44,9 +44,10 @@ extension LoadSession {
             guard phase == .epilogue else { return }
             guard areEnough else {
                 let place = RivalClients.nodes(in: plan) > 1 ? " to different nodes" : ""
-                return skipSecondTries(
-                    because: "the check after the load needs two more connections\(place), and didn't get them")
+                return endSecondTries(
+                    obstacle: "the check after the load needs two more connections\(place), and didn't get them")
             }
+            service.noteObstacleToTries("the trial ended during the check after the load")
             service.adoptRivals(of: self)
             sendSecondTries(wave: 0)
         }
@@ -60,8 +61,8 @@ extension LoadSession {
         }
     }
 
-    private func skipSecondTries(because reason: String) {
-        service.noteObstacleToTries(reason)
+    func endSecondTries(obstacle: String?) {
+        service.noteObstacleToTries(obstacle)
         awaitConvergence()
     }
 
@@ -70,7 +71,7 @@ extension LoadSession {
         guard !isInterrupted || hasTriesToUndo else { return awaitConvergence() }
         let count = service.prepare(.secondTries(wave: wave, isEnding: isUndoingTries))
         hasTriesToUndo = count > 0 && plan.subject.sharesServers
-        guard count > 0 else { return awaitConvergence() }
+        guard count > 0 else { return reviewRaces() }
         let usualDepth = wave < 20 || isUndoingTries ? plan.clients : 1
         let depth = service.latestTries.hasRaces ? max(4, plan.clients) : usualDepth
         // Short pauses would use up the waves during an outage.

@@ -10,12 +10,14 @@ extension LoadSession {
         return ServerErrorRecord.joined(own + records(of: rivals.driver.errors))
     }
 
+    func name(ofServer node: Int) -> String {
+        plan.connect.indices.contains(node) ? plan.connect[node] : "node \(node)"
+    }
+
     private func records(of errors: ServerErrors) -> [ServerErrorRecord] {
         errors.entries.map { entry in
-            let isNamed = plan.connect.indices.contains(entry.server)
-            return ServerErrorRecord(
-                server: isNamed ? plan.connect[entry.server] : "node \(entry.server)",
-                text: KnownSecrets.masked(entry.text), count: entry.count)
+            ServerErrorRecord(
+                server: name(ofServer: entry.server), text: KnownSecrets.masked(entry.text), count: entry.count)
         }
     }
 

@@ -40,10 +40,11 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
     /// When the generator pauses or discards the history by itself; nil if several share that decision.
     var historyBound: HistoryBound?
     var epilogueDeadline = UInt64.max
-    /// Makes the driver of further clients with these numbers.
-    var makeDriver: ((Range<Int>) throws -> any Driver)?
+    /// Makes the driver of further clients with these numbers. If a node is given, they know only that one.
+    var makeDriver: ((Range<Int>, _ node: Int?) throws -> any Driver)?
     /// Nil until there are second tries to send.
     var rivals: RivalClients?
+    var spareNodes: SpareNodes?
     /// Whether second tries are under way on servers that outlive the run.
     var hasTriesToUndo = false
     var isUndoingTries = false

@@ -106,17 +106,3 @@ final class RivalClients {
         driver.stop()
     }
 }
-
-extension Driver {
-    fileprivate func invoke(_ client: Int, _ id: OperationID, erased operation: any Sendable, at now: UInt64) {
-        guard let operation = operation as? Operation else { preconditionFailure("a judge knows its own service") }
-        invoke(client, id, operation, at: now)
-    }
-
-    fileprivate func report(to handler: @escaping (Int, OperationID, Any, _ isAnswered: Bool, UInt64) -> Void) {
-        onComplete = { client, id, completion, now in
-            let isAnswered = if case .answered = completion { true } else { false }
-            handler(client, id, completion, isAnswered, now)
-        }
-    }
-}

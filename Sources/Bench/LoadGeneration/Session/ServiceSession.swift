@@ -67,6 +67,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     /// A copy of the judge from the end of the load on, if the judge gets its history too late to plan second tries.
     private var triesPlanner: ProvidedService.Judge?
     private var rivals: RivalClients?
+    private(set) var raceReach: RaceReach?
     private let promise: any ServicePromise
     /// Nil unless this generator puts the promise at stake in faults.
     private var side: SideRequests<ProvidedService>?
@@ -127,6 +128,11 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         let calls = ServiceCalls(send: { self.send($0, at: $1, in: $2) }, drawKind: { self.drawKind() })
         let session = LoadSession(seat, driver: erased.driver, service: self, calls: calls, loop: loop)
         if session.sendsSecondTries { updateDoubtingJudge { $0.expectSecondTries(session.scopeOfTries) } }
+        if session.sendsSecondTries, RivalClients.nodes(in: plan) > 1,
+            let read = doubtingJudge?.harmlessRead as? Operation
+        {
+            raceReach = RaceReach(readingKind: ProvidedService.kind(of: read))
+        }
         let isThreatened = plan.faults.contains(where: \.threatensState)
         let releasesLate = plan.isUsersOwn && plan.pausesHolder
         guard seat.share.generator == 0, plan.isJudged, isThreatened || releasesLate else { return session }
@@ -192,6 +198,9 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         let ending = ProvidedService.ending(of: completion)
         if keepsOperations, session.load.retries(user, after: ending, at: now) { return }
         let own = session.load.users[user]
+        if let reading = raceReach?.readingKind, own.kind != reading, case .answered = completion {
+            raceReach?.noteWriteOfLoad(at: Int(answerSource.node))
+        }
         record(client: own.client, user: work[place].number, note, completion, sent: own.sent, now, in: session)
         var pause: UInt64?
         if let (next, delay) = work[place].source.followUp(note, completion) {
@@ -238,8 +247,15 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         if session.phase == .prologue, !ending.hasFailed { session.load.mayHaveWritten = true }
         session.scripts.ended(id, ending, at: now) { place, sent in
             let note = ProvidedService.note(of: scripted[place])
+            if case .answered(let result) = completion { noteReach(of: place, result) }
             recordBesideLoad(client: client(ofScripted: place), note, completion, sent: sent, now, in: session)
         }
+    }
+
+    private func noteReach(of place: Int, _ result: ProvidedService.Result) {
+        guard case .secondTries = part, let node = rivals?.answerSource.node, node != AnswerLog.unknown else { return }
+        guard ProvidedService.kind(of: scripted[place]) != raceReach?.readingKind else { return }
+        raceReach?.noteTry(at: place, node: Int(node), isCommitted: !ProvidedService.isAborted(result))
     }
 
     @inline(never)
@@ -276,7 +292,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         return scripted.count
     }
 
-    func noteObstacleToTries(_ reason: String) { updateDoubtingJudge { $0.noteObstacleToTries(reason) } }
+    func noteObstacleToTries(_ reason: String?) { updateDoubtingJudge { $0.noteObstacleToTries(reason) } }
 
     private func updateDoubtingJudge(_ change: (inout any DoubtingJudge) -> Void) {
         judged.lock.withLock {
@@ -299,6 +315,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     }
 
     private func secondTries(inWave wave: Int, isEnding: Bool) -> [Operation] {
+        raceReach?.endWave(races: latestTries.races)
         latestTries = doubtingJudge?.secondTries(inWave: wave, isEnding: isEnding) ?? WaveOfTries()
         return latestTries.operations.compactMap { $0 as? Operation }
     }

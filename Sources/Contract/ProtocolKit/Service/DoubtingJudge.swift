@@ -6,8 +6,8 @@ package protocol DoubtingJudge {
     /// A read that shows whether a new client is served. It isn't recorded.
     var harmlessRead: any Sendable { get }
 
-    /// Takes the reason why no try can be sent.
-    mutating func noteObstacleToTries(_ reason: String)
+    /// Takes the reason why the tries can't be sent or show too little; nil withdraws it.
+    mutating func noteObstacleToTries(_ reason: String?)
 
     /// What to send after the epilogue. A wave begins when the judge has recorded the one before.
     ///
@@ -41,6 +41,8 @@ package struct WaveOfTries {
     package let operations: [any Sendable]
     /// Whether neighbours in the list must be under way at the same time.
     package let hasRaces: Bool
+    /// The places of each group of operations that compete for one key.
+    package var races: [Range<Int>] = []
     /// How long some operations wait before they are sent, by their places, in nanoseconds.
     package var delays: [Int: UInt64] = [:]
     /// The waves since one got further.

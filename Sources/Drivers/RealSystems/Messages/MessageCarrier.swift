@@ -166,15 +166,22 @@ final class MessageCarrier: Connection, Carrier {
         latestNode = request.node
         transcript?.received(MessageNetwork.quoted(message.body.raw))
         switch reply(in: message, to: request.verb) {
-        case .failure(let failure): reject(request.work, failure)
+        case .failure(let failure):
+            if failure.error == .noLeader { noteFollower(of: request) }
+            reject(request.work, failure)
         case .success(let reply):
             request.work.giveBack = nil
             // A node may forward a request, so that another node answers.
-            let sender = Actor(message.source)?.member ?? -1
+            let sender = Actor(message.source)?.member ?? (isNumeric ? -1 : request.node)
             request.work.destination = sender >= 0 ? .node(sender % servers.endpoints.count) : .unknown
+            if request.work.destination != .node(request.node) { noteFollower(of: request) }
             choice.noteReply(toRead: request.isRead)
             request.then(reply)
         }
+    }
+
+    private func noteFollower(of request: Awaited) {
+        if !request.isRead { seat.hub.answerSource.followers.insert(request.node) }
     }
 
     func reject(_ work: Pending, _ failure: Failure) {

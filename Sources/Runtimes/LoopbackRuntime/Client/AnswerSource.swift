@@ -7,6 +7,8 @@ import ProtocolKit
 package final class AnswerSource {
     /// The node's number, or `AnswerLog.unknown`.
     @usableFromInline package var node = AnswerLog.unknown
+    /// The nodes that have redirected or forwarded a request, or said that they don't lead.
+    package var followers: Set<Int> = []
 
     @usableFromInline
     package init() {}

@@ -158,7 +158,9 @@ public final class ClientHost<Client: ProtocolClient>: @unchecked Sendable {  //
             let response: Client.Node.Response
             if case .error(let line) = value {
                 links.note(line, of: Int(server.rawValue))
-                response = .refusal(Refusal(errorLine: line))
+                let refusal = Refusal(errorLine: line)
+                if case .redirect = refusal { answerSource.followers.insert(Int(server.rawValue)) }
+                response = .refusal(refusal)
                 isInDoubt = distrustsErrors && !Refusal.showsNoEffect(line.text)
             } else if let understood = Client.Node.Response(value) {
                 response = understood

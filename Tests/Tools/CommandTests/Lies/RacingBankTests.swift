@@ -27,6 +27,14 @@ struct RacingBankTests {
         #expect(result.status == 4 && result.output.contains("overdraft: account"), "\(result.testDescription)")
     }
 
+    @Test(
+        "coordinators that haven't raced are no pass",
+        arguments: [("sick-coordinators", "paxos-commit"), ("lock-per-coordinator", "2pc")])
+    func unraced(flaw: String, flags: String) async throws {
+        let result = try await run(flaw, flags)
+        #expect(result.status == 5 && result.output.contains(/between\s+nodes/), "\(result.testDescription)")
+    }
+
     @Test("aborts in the load of several ranks lead to relays", .needs("mpirun"))
     func relays() async throws {
         let launcher = "mpirun.openmpi --allow-run-as-root --oversubscribe --bind-to none -n 2"
@@ -36,7 +44,7 @@ struct RacingBankTests {
 
     @Test(
         "an honest bank passes, also if the load has all its connections",
-        arguments: [("none", "paxos-commit"), ("six-connections", "2pc --clients 6")])
+        arguments: [("none", "paxos-commit"), ("one-leader", "paxos-commit"), ("six-connections", "2pc --clients 6")])
     func honest(way: String, flags: String) async throws {
         let result = try await run(way, flags)
         #expect(result.status == 0, "\(result.testDescription)")

@@ -5,6 +5,7 @@ import collections
 import sys
 
 flaw, host, *command = sys.argv[1:]
+servers = []
 balances = {}
 incoming = collections.Counter()
 locks = collections.defaultdict(asyncio.Lock)
@@ -18,7 +19,7 @@ def lock_of(payer, connection):
 
 async def transfer(connection, number, payer, payee, amount, _payees=1):
     is_after_load = number & 1 << 31
-    step = 0.01 if is_after_load and flaw not in ("none", "six-connections") else 0
+    step = 0.01 if is_after_load and flaw not in ("none", "six-connections", "one-leader", "sick-coordinators") else 0
     async with lock_of(payer, connection):
         credit = incoming[payer] if flaw == "spends-prepared" else 0
         if balances[payer] + credit < amount:
@@ -40,6 +41,11 @@ def array(numbers):
 
 
 async def answer(connection, words):
+    is_first = connection.get_extra_info("sockname") == servers[0].sockets[0].getsockname()
+    if flaw in ("one-leader", "six-connections") and not is_first and words != ["PING"]:
+        return "-MOVED 0"
+    if flaw == "sick-coordinators" and not is_first and words[0] == "TRANSFER":
+        return "+ABORTED participant-unavailable"
     match words:
         case ["PING"]:
             return "+PONG"
@@ -69,7 +75,7 @@ async def serve(reader, writer):
 
 
 async def main():
-    servers = [await asyncio.start_server(serve, host, 0) for _ in range(3)]
+    servers.extend([await asyncio.start_server(serve, host, 0) for _ in range(3)])
     addresses = ",".join(f"{host}:{server.sockets[0].getsockname()[1]}" for server in servers)
     process = await asyncio.create_subprocess_exec(*[word.replace("ADDRESS", addresses) for word in command])
     return await process.wait()

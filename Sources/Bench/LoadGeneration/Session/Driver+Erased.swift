@@ -1,0 +1,19 @@
+import LoopbackRuntime
+import ProtocolKit
+
+// Calls for code that doesn't know the driver's service.
+extension Driver {
+    var followers: Set<Int> { (self as? any NodeNamingDriver)?.answerSource.followers ?? [] }
+
+    func invoke(_ client: Int, _ id: OperationID, erased operation: any Sendable, at now: UInt64) {
+        guard let operation = operation as? Operation else { preconditionFailure("a judge knows its own service") }
+        invoke(client, id, operation, at: now)
+    }
+
+    func report(to handler: @escaping (Int, OperationID, Any, _ isAnswered: Bool, UInt64) -> Void) {
+        onComplete = { client, id, completion, now in
+            let isAnswered = if case .answered = completion { true } else { false }
+            handler(client, id, completion, isAnswered, now)
+        }
+    }
+}
