@@ -294,6 +294,7 @@ public struct BankJudge: HistoryJudge {
         var funds = funds
         funds.check(among: atomic.transfers.dropFirst(settledTransfers))
         funds.creditsPayeesFirst = creditsPayeesFirst
+        funds.hasUntestedAborts = scope != nil && refusals.secondTries.lures.quota.shortfall != nil
         let ofOverdrafts = funds.verdict(
             final: self.final, late: refusals.secondTries.overdraft, trustsAnswers: atomicVerdict.isCorrect)
         if isShared, atomicVerdict.isViolated {
@@ -363,6 +364,12 @@ extension BankJudge: DoubtingJudge {
             busy.formUnion(to..<to + UInt32(count))
         }
         return refusals.secondTries.noticeOfRefunds(after: finalFunds, busy: busy)
+    }
+
+    package var warningOfUntested: String? {
+        let tries = refusals.secondTries
+        guard tries.haveBegun, tries.lures.quota.hasMinimum, !tries.ledger.hasOverdraft else { return nil }
+        return tries.lures.quota.shortfall.map { "no-overdraft isn't confirmed: \($0)" }
     }
 
     package var warningOfLateTries: String? {

@@ -21,6 +21,7 @@ struct FundsEvidence: Sendable {
     /// A saga may credit the payee first, and wait until it can take that back. So these only raise a doubt.
     private var doubtingCeilings: BalanceCeilings?
     var creditsPayeesFirst = false
+    var hasUntestedAborts = false
 
     init(opening: [Int64], promise: TransactionPromise) {
         let compensates = promise.atomicity == .compensated
@@ -71,7 +72,7 @@ struct FundsEvidence: Sendable {
                 reason: "payees get money before the payer's funds are checked, so taking it back may overdraw them")
         } else if let account = debts.keys.min() {
             verdict = .unknown(reason: "account \(account) was below zero before the load")
-        } else if refused > 0, hasCommitted {
+        } else if refused > 0, hasCommitted, !hasUntestedAborts {
             verdict = .correct
         } else {
             return nil

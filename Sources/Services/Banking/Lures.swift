@@ -6,22 +6,11 @@ import Verification
 /// While it first asks to pay 1 more than it has, its neighbour sends it more than both have: a *lure*.
 ///
 /// A bank may pass on only money that the payer has, and then abort for another reason. So after the ``Drains``,
-/// accounts ask to *relay* lures of 1, until enough of those have aborted.
+/// accounts ask to *relay* lures of 1, for as long as the ``RelayQuota`` asks.
 struct Lures: Sendable {
-    private static let dueAborts = 30
-    /// These count the passes that were answered. A slow bank needs only the fewest.
-    private static let mostPasses = 128
-    private static let fewestPasses = 4
-    private static let longestRelaying = UInt64.seconds(10)
-
     private let accounts: UInt32
     var areWanted = true
-    /// Whether the load has had aborts for another reason than a lack of funds.
-    var expectsAborts = false
-    private var aborts = 0
-    private var answeredPasses: Set<Int> = []
-    private var latencies = (sum: UInt64(0), count: UInt64(0))
-    private var relaying = (start: UInt64.max, end: UInt64.min)
+    var quota = RelayQuota()
     /// The next three are by the number of the turn. This has the wave of each lure that didn't commit.
     private var waves: [UInt32: Int] = [:]
     private var asked: Set<UInt32> = []
@@ -35,9 +24,7 @@ struct Lures: Sendable {
         let isCommitted = attempt.outcome == .committed
         switch key.purpose {
         case .lure where attempt.amount == 1:
-            if isCommitted || reason != nil { note(answered: attempt) }
-            // The first pass only measures the latency.
-            if reason != nil, answeredPasses.count > 1 { aborts += 1 }
+            quota.record(lure: attempt, abortedFor: reason)
             if attempt.outcome == .aborted { waves[key.number] = SecondTry.wave(of: attempt) }
         case .relay:
             if isCommitted { paid[key.number] = attempt }
@@ -48,19 +35,6 @@ struct Lures: Sendable {
         case .refund where isCommitted: repaid.insert(attempt.to)
         default: break
         }
-    }
-
-    private mutating func note(answered lure: TransferRecord) {
-        answeredPasses.insert(SecondTry.wave(of: lure))
-        latencies.sum += lure.returnedNanoseconds - min(lure.returnedNanoseconds, lure.invokedNanoseconds)
-        latencies.count += 1
-        relaying.start = min(relaying.start, lure.invokedNanoseconds)
-        relaying.end = max(relaying.end, lure.returnedNanoseconds)
-    }
-
-    private var hasRelayedEnough: Bool {
-        if aborts >= Self.dueAborts || answeredPasses.count >= Self.mostPasses { return true }
-        return answeredPasses.count >= Self.fewestPasses && relaying.end >= relaying.start + Self.longestRelaying
     }
 
     /// A neighbour that a race may pay meanwhile sends none, because it might then afford it.
@@ -90,7 +64,7 @@ struct Lures: Sendable {
 
     /// - Parameter odd: the accounts that the drains leave poor. Every second one rests, so that no two relays meet.
     func relays(by odd: [UInt32], balance: (UInt32) -> Int64) -> [SecondTry] {
-        guard areWanted, expectsAborts, !hasRelayedEnough else { return [] }
+        guard areWanted, quota.wantsMore else { return [] }
         let all = odd.compactMap { account -> [SecondTry]? in
             guard balance(account - 1) > 0, balance(account) < BankOperation.amountLimit else { return nil }
             guard let next = payee(of: account, luredBy: account - 1) else { return nil }
@@ -99,15 +73,14 @@ struct Lures: Sendable {
             relay.delayNanoseconds = delay(ofRelayBy: account)
             return [lure, relay]
         }
-        let first = all.count > 1 ? answeredPasses.count % 2 : 0
+        let first = all.count > 1 ? quota.passes % 2 : 0
         return stride(from: first, to: all.count, by: 2).flatMap { all[$0] }
     }
 
     /// The credit may come at any step of a lure. So relays are spread over its latency, and a quarter more for undoing.
     private func delay(ofRelayBy account: UInt32) -> UInt64 {
-        let sixteenths = (7 * UInt64(account / 2) + 3 * UInt64(answeredPasses.count / 2)) % 20
-        let latency = latencies.sum / max(1, latencies.count)
-        return latency * sixteenths / 16
+        let sixteenths = (7 * UInt64(account / 2) + 3 * UInt64(quota.passes / 2)) % 20
+        return quota.meanLatency * sixteenths / 16
     }
 
     /// The payments that committed beside a lure that didn't.

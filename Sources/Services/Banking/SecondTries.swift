@@ -56,13 +56,14 @@ struct SecondTries: Sendable {
     mutating func adopt(_ scope: ScopeOfTries, shapes: [TransferShape]) {
         drains.shapes = shapes
         patience.isShared = scope.isShared
+        lures.quota.isHurried = scope.isHurried
         drains.chosen.adopt(scope)
     }
 
     /// Takes a transfer of the load.
     mutating func note(_ transfer: TransferRecord, abortedFor reason: AbortReason?) {
         drains.note(transfer, abortedFor: reason)
-        if transfer.outcome == .aborted, reason != .insufficientFunds { lures.expectsAborts = true }
+        lures.quota.note(transfer, abortedFor: reason)
         guard !drains.chosen.isSample, transfer.outcome != .committed, reason != .noSuchAccount else { return }
         if reason == .insufficientFunds { doubted.note(refusal: transfer) } else { doubted.note(abort: transfer) }
     }
@@ -345,7 +346,7 @@ struct SecondTries: Sendable {
     }
 
     private func lackOfRelays(after funds: FinalFunds) -> String? {
-        guard !dueRelays(after: funds).isEmpty else { return nil }
+        guard !lures.quota.hasMinimum, !dueRelays(after: funds).isEmpty else { return nil }
         return "the check after the load ended before it had tried to spend the money of transfers that abort"
     }
 

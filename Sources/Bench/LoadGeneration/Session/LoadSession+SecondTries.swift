@@ -11,7 +11,9 @@ extension LoadSession {
     var scopeOfTries: ScopeOfTries {
         let isShared = plan.subject.sharesServers
         let hasFile = plan.systemFile != nil
-        return ScopeOfTries(isShared: isShared, allowsOtherUsers: isShared && hasFile, isSample: !hasFile)
+        return ScopeOfTries(
+            isShared: isShared, allowsOtherUsers: isShared && hasFile, isSample: !hasFile, isHurried: plan.followsEvents
+        )
     }
 
     /// Gives up the tries on shared servers, and allows ten minutes to undo them.

@@ -56,6 +56,7 @@ package struct LoadStatus: Sendable, Codable {
     package var plansSecondTries = false
     package var noticeOfUndoing: String?
     package var warningOfLateTries: String?
+    package var warningOfUntested: String?
 
     package mutating func add(_ other: LoadStatus) {
         (failure, obstacle) = (failure ?? other.failure, obstacle ?? other.obstacle)
@@ -77,6 +78,7 @@ package struct LoadStatus: Sendable, Codable {
         plansSecondTries = plansSecondTries || other.plansSecondTries
         noticeOfUndoing = noticeOfUndoing ?? other.noticeOfUndoing
         warningOfLateTries = warningOfLateTries ?? other.warningOfLateTries
+        warningOfUntested = warningOfUntested ?? other.warningOfUntested
         overtime.merge(other.overtime) { $0.adding($1) }
         ended += other.ended
         issued += other.issued
@@ -142,6 +144,7 @@ extension LoadSession {
             isServing: recorder.availability?.isServing == true,
             plansSecondTries: phase == .rest && sendsSecondTries && service.doubtingJudge != nil,
             noticeOfUndoing: hasTriesToUndo ? service.doubtingJudge?.noticeOfUndoing(during: service.latestTries) : nil,
-            warningOfLateTries: phase == .ended ? service.doubtingJudge?.warningOfLateTries : nil)
+            warningOfLateTries: phase == .ended ? service.doubtingJudge?.warningOfLateTries : nil,
+            warningOfUntested: phase == .ended ? service.doubtingJudge?.warningOfUntested : nil)
     }
 }

@@ -19,6 +19,9 @@ package protocol DoubtingJudge {
 
     /// Says how to undo the tries that remain, or may still take effect, on shared servers; nil if there are none.
     var warningOfLateTries: String? { get }
+
+    /// Says why the verdict leaves out a property, although the tries have run their course.
+    var warningOfUntested: String? { get }
 }
 
 package struct ScopeOfTries: Sendable {
@@ -28,11 +31,14 @@ package struct ScopeOfTries: Sendable {
     package let allowsOtherUsers: Bool
     /// Whether only a sample of the keys is tried.
     package let isSample: Bool
+    /// Whether the time limit is too short to wait for rare events.
+    package let isHurried: Bool
 
-    package init(isShared: Bool, allowsOtherUsers: Bool = false, isSample: Bool = false) {
+    package init(isShared: Bool, allowsOtherUsers: Bool = false, isSample: Bool = false, isHurried: Bool = false) {
         self.isShared = isShared
         self.allowsOtherUsers = allowsOtherUsers
         self.isSample = isSample
+        self.isHurried = isHurried
     }
 }
 

@@ -28,7 +28,7 @@ extension SystemNotes {
             """,
             """
             `no-overdraft` is left out unless it is violated, or an `overdraft` was refused for lack of funds and a \
-            transfer committed.
+            transfer committed. With `--connect`, it is also left out if the load's aborts are too rare to test.
             """,
             """
             `true-refusals` appears only if a transfer was refused for an account or for funds that were there. It is \

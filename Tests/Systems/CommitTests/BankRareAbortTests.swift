@@ -1,0 +1,65 @@
+import ProtocolKit
+import Testing
+import Workload
+
+@testable import Banking
+
+@Suite("Relays wait for the aborts that the load had")
+struct BankRareAbortTests {
+    /// One transfer in `period` aborts. The time limit leaves about 460 lures, and the minimum is about 100.
+    private func judge(
+        period: Int, abortsLures: Bool = true, credit: Int64 = 0, isHurried: Bool = false
+    ) throws -> BankJudge {
+        var options = WorkloadOptions(mix: try OperationMix(parsing: "transfer"), keyCount: 64)
+        options.keyPrefix = "run"
+        let promise = TransactionPromise(atomicity: .compensated, isolation: .readUncommitted)
+        var judge = BankJudge(options: options, promise: promise)
+        judge.expectSecondTries(ScopeOfTries(isShared: true, isSample: true, isHurried: isHurried))
+        func record(_ operation: BankOperation, _ result: BankResult) {
+            judge.record(client: 0, user: 0, note: operation, completion: .answered(result), sent: 0, received: 0)
+        }
+        let balances = [Int64](repeating: 1_000, count: 64)
+        record(.open(first: 0, count: 64, balance: 1_000), .committed)
+        record(.balances(first: 0, count: 64), .values(balances))
+        record(.transfer(id: 1, from: 0, to: 1, amount: BankOperation.amountLimit), .aborted(.insufficientFunds))
+        record(.transfer(id: 2, from: 0, to: 1, amount: 1), .aborted(.lockConflict))
+        for number in 0..<UInt32(period) {
+            record(.transfer(id: UInt64(3 + number), from: number % 2, to: 1 - number % 2, amount: 1), .committed)
+        }
+        record(.balances(first: 0, count: 64), .values(balances))
+        var lures = 0
+        judge.answerSecondTries(from: balances) { payment, balances in
+            if abortsLures, payment.purpose == .lure, payment.amount == 1 {
+                lures += 1
+                if lures % period == 0 { return .answered(.aborted(.lockConflict)) }
+            }
+            return payment.settle(in: &balances, credit: payment.purpose == .relay ? credit : 0)
+        }
+        return judge
+    }
+
+    private func words(_ judge: BankJudge) -> [String] {
+        judge.verdicts(budgetNanoseconds: .seconds(60)).map { "\($0.property) \($0.verdict.word)" }
+    }
+
+    @Test("a saga that rarely takes spent money back is caught")
+    func rare() throws {
+        let judge = try judge(period: 300, credit: 1)
+        #expect(words(judge).contains("no-overdraft violated"))
+        #expect(judge.warningOfUntested == nil)
+    }
+
+    @Test("an honest bank passes, whether its aborts go on or need the load", arguments: [(30, true), (10, false)])
+    func honest(period: Int, abortsLures: Bool) throws {
+        let judge = try judge(period: period, abortsLures: abortsLures)
+        #expect(words(judge) == ["compensated correct", "no-overdraft correct"])
+        #expect(judge.warningOfUntested == nil)
+    }
+
+    @Test("too few aborts in the time allowed confirm nothing", arguments: [(300, false), (30, true)])
+    func untested(period: Int, isHurried: Bool) throws {
+        let judge = try judge(period: period, isHurried: isHurried)
+        #expect(words(judge) == ["compensated correct"])
+        #expect(judge.warningOfUntested?.contains("1 of \(period + 1) transfers in the load") == true)
+    }
+}
