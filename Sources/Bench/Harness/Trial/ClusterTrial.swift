@@ -255,6 +255,7 @@ extension ClusterTrial {
         seen.faults = schedule.records
         seen.leaders = schedule.leaders
         seen.load?.isShortOfNodes = schedule.hasDeadNodes
+        seen.load?.deadNodes = schedule.deadNodeCount
         seen.load?.isDrillLate = target.drill.hasOutlastedWindow
         load.tell(.reconnect)
         if plan.isDrill, let warning = Drill.warning(about: seen.faults) { environment.note(warning) }
@@ -302,6 +303,7 @@ extension ClusterTrial {
         if let warning = status.warningOfUntested { seen.notes.append(warning) }
         seen.measured.serverErrors = status.serverErrors.isEmpty ? nil : status.serverErrors
         seen.load?.finalReads = status.lacksFinalState ? .unanswered : status.hasFinalReads ? .answered : .absent
+        seen.load?.hasLoneWriter = status.hasLoneWriter
         seen.load?.lacksRewrites = status.lacksRewrites
         seen.load?.heldAcross = status.heldAcross
         seen.load?.divergence = status.divergence

@@ -61,6 +61,7 @@ package struct FaultSchedule {
     package var pausedNodes: [NodeID] { active.pausedNodes }
     /// Whether a fault has ended a node that hasn't been restarted.
     package var hasDeadNodes: Bool { !active.dead.isEmpty }
+    package var deadNodeCount: Int { active.dead.count }
 
     package var leaders: [LeaderSighting] { cues.leaders }
 

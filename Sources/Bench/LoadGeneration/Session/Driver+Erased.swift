@@ -10,10 +10,12 @@ extension Driver {
         invoke(client, id, operation, at: now)
     }
 
-    func report(to handler: @escaping (Int, OperationID, Any, _ isAnswered: Bool, UInt64) -> Void) {
+    func report(to handler: @escaping (Int, OperationID, Any, OperationError?, UInt64) -> Void) {
         onComplete = { client, id, completion, now in
-            let isAnswered = if case .answered = completion { true } else { false }
-            handler(client, id, completion, isAnswered, now)
+            switch completion {
+            case .answered: handler(client, id, completion, nil, now)
+            case .failed(let error), .indeterminate(let error): handler(client, id, completion, error, now)
+            }
         }
     }
 }

@@ -4,6 +4,12 @@ import Records
 
 // Second tries pass only if their races have reached the nodes that could disagree.
 extension LoadSession {
+    /// Whether one node took all tries. The others must then be up, because an adapter may decline for a dead one.
+    var hasLoneWriter: Bool {
+        guard let reach = service.raceReach else { return rivals != nil }
+        return reach.writers.count == 1 && !reach.hasTakenOver(driver.followers)
+    }
+
     func reviewRaces() {
         guard let rivals, let reach = service.raceReach, rivals.driver is any NodeNamingDriver else {
             return endSecondTries(obstacle: nil)
@@ -19,7 +25,7 @@ extension LoadSession {
         let cause =
             reach.writers.count == 1
             ? "only \(names(of: reach.writers.sorted())) took writes" : "the nodes hardly took writes at the same time"
-        let advice = plan.connect.isEmpty ? "let the trial end with all nodes running" : "run again when all serve"
+        let advice = "each node must take writes, or decline them with \(plan.systemFile == nil ? "MOVED" : "error 11")"
         endSecondTries(obstacle: "races between nodes weren't tested: after the load, \(cause); \(advice)")
     }
 
@@ -33,12 +39,14 @@ extension LoadSession {
         } catch {
             return endSecondTries(obstacle: "the check after the load couldn't connect: \(error)")
         }
-        spare.awaitAnswers { [unowned self] serving in
+        spare.awaitAnswers { [unowned self] errors in
             guard phase == .epilogue else { return }
-            guard let other = serving.first else { return endSecondTries(obstacle: nil) }
-            endSecondTries(
-                obstacle: "races between nodes weren't tested: \(name(ofServer: other)) serves clients too, but those "
-                    + "of \(plan.variant) use one node; give one address, or test them all with a system file")
+            guard let (node, error) = errors.min(by: { $0.key < $1.key }) else { return endSecondTries(obstacle: nil) }
+            let cause =
+                error == nil
+                ? "serves clients too, but those of \(plan.variant) use one node; give one address, or test all with a system file"
+                : "didn't answer; start it, or leave its address out"
+            endSecondTries(obstacle: "races between nodes weren't tested: \(name(ofServer: node)) \(cause)")
         }
     }
 

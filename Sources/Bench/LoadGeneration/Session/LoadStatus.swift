@@ -57,6 +57,7 @@ package struct LoadStatus: Sendable, Codable {
     package var noticeOfUndoing: String?
     package var warningOfLateTries: String?
     package var warningOfUntested: String?
+    package var hasLoneWriter = false
 
     package mutating func add(_ other: LoadStatus) {
         (failure, obstacle) = (failure ?? other.failure, obstacle ?? other.obstacle)
@@ -79,6 +80,7 @@ package struct LoadStatus: Sendable, Codable {
         noticeOfUndoing = noticeOfUndoing ?? other.noticeOfUndoing
         warningOfLateTries = warningOfLateTries ?? other.warningOfLateTries
         warningOfUntested = warningOfUntested ?? other.warningOfUntested
+        hasLoneWriter = hasLoneWriter || other.hasLoneWriter
         overtime.merge(other.overtime) { $0.adding($1) }
         ended += other.ended
         issued += other.issued
@@ -145,6 +147,7 @@ extension LoadSession {
             plansSecondTries: phase == .rest && sendsSecondTries && service.doubtingJudge != nil,
             noticeOfUndoing: hasTriesToUndo ? service.doubtingJudge?.noticeOfUndoing(during: service.latestTries) : nil,
             warningOfLateTries: phase == .ended ? service.doubtingJudge?.warningOfLateTries : nil,
-            warningOfUntested: phase == .ended ? service.doubtingJudge?.warningOfUntested : nil)
+            warningOfUntested: phase == .ended ? service.doubtingJudge?.warningOfUntested : nil,
+            hasLoneWriter: hasLoneWriter)
     }
 }

@@ -41,6 +41,11 @@ struct RaceReach {
     /// Whether the load's writes changed nodes more often than elections explain.
     private var hadSeveralWriters: Bool { load.changes >= max(32, load.answers / 100) }
 
+    /// Whether one of these nodes has become the writer in the place of another.
+    func hasTakenOver(_ formerFollowers: Set<Int>) -> Bool {
+        !writers.isDisjoint(with: formerFollowers) && load.changes > 1
+    }
+
     /// Whether two nodes have raced, or the system has shown that only one writes a key at a time.
     ///
     /// - Parameters:
@@ -49,8 +54,7 @@ struct RaceReach {
     func isEnough(followers: Set<Int>, formerFollowers: Set<Int>) -> Bool {
         guard writers.count > 1 else {
             let others = followers.union(formerFollowers).subtracting(writers)
-            let hasTakenOver = !writers.isDisjoint(with: formerFollowers) && load.changes > 1
-            return !hadSeveralWriters && (!others.isEmpty || hasTakenOver)
+            return !hadSeveralWriters && (!others.isEmpty || hasTakenOver(formerFollowers))
         }
         // Each has keys of its own, or the leader has changed.
         if writers.isSubset(of: followers) { return true }

@@ -62,8 +62,8 @@ final class RivalClients {
     ///   - done: learns whether there are enough clients for a race.
     func connect(with read: any Sendable, makeRoom: @escaping () -> Void, then done: @escaping (Bool) -> Void) {
         let deadline = MonotonicClock.now() + Self.patience
-        driver.report { [unowned self] client, _, _, isAnswered, now in
-            if isAnswered { answered.insert(client) }
+        driver.report { [unowned self] client, _, _, error, now in
+            if error == nil { answered.insert(client) }
             awaited -= 1
             guard awaited == 0 else { return }
             let canRace = Self.canRace(answered, nodes: nodes)

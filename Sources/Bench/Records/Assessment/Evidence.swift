@@ -20,7 +20,7 @@ struct Evidence {
         let gaps = [
             doubt(aboutMalformedAnswers: load.malformedAnswers), unreadWrites(load), servers.blindSpots.first, lostNode,
             missedFault, unansweredKind(load), lostService, unstakedFault(load), shortLease(load), load.divergence,
-            stuckKey(load),
+            stuckKey(load), missingRivals(load, servers),
         ]
         return gaps.compactMap(\.self).first
     }
@@ -44,6 +44,14 @@ struct Evidence {
         guard load.lacksRewrites else { return nil }
         let isLock = record.plan.family == .locks
         return isLock ? "a lock was never granted again after the faults" : "some keys took no write after the faults"
+    }
+
+    /// A node that is down may have been a second writer.
+    private func missingRivals(_ load: LoadObservation, _ servers: ServerObservation) -> String? {
+        let nodes = record.plan.connect.isEmpty ? record.plan.nodes : record.plan.connect.count
+        let down = load.deadNodes + servers.absences.count + servers.losses.count
+        guard load.hasLoneWriter, down >= max(1, nodes - 1) else { return nil }
+        return "races between nodes weren't tested, because only one was up after the load; restart the others"
     }
 
     private var missedFault: String? {

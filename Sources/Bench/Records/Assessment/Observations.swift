@@ -66,6 +66,9 @@ package struct LoadObservation: Sendable {
     package var isForeign: Bool
     /// Whether the faults have left a node down.
     package var isShortOfNodes = false
+    package var deadNodes = 0
+    /// Whether all races after the load went to one node.
+    package var hasLoneWriter = false
     /// Whether a command of the user's still ran when the window ended.
     package var isDrillLate = false
     /// The service of each kind of operation on each side; empty in a trial without faults.

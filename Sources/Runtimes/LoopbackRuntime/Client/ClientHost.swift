@@ -159,7 +159,10 @@ public final class ClientHost<Client: ProtocolClient>: @unchecked Sendable {  //
             if case .error(let line) = value {
                 links.note(line, of: Int(server.rawValue))
                 let refusal = Refusal(errorLine: line)
-                if case .redirect = refusal { answerSource.followers.insert(Int(server.rawValue)) }
+                switch refusal {
+                case .redirect, .noLeader: answerSource.followers.insert(Int(server.rawValue))
+                default: break
+                }
                 response = .refusal(refusal)
                 isInDoubt = distrustsErrors && !Refusal.showsNoEffect(line.text)
             } else if let understood = Client.Node.Response(value) {

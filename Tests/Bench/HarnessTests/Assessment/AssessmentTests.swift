@@ -51,6 +51,18 @@ struct AssessmentTests {
         #expect(Observations(sound.measured).assessed.verdict.isUnknown)
     }
 
+    @Test("a lone writer passes only while another node is up", arguments: [false, true])
+    func loneWriter(isKilled: Bool) throws {
+        for up in [1, 2] {
+            var seen = try ObservedTrial.observations()
+            let down = seen.measured.plan.nodes - up
+            seen.load?.hasLoneWriter = true
+            seen.load?.deadNodes = isKilled ? down : 0
+            seen.servers?.losses = Array(repeating: "it is down", count: isKilled ? 0 : down)
+            #expect(seen.assessed.verdict.isCorrect == (up == 2))
+        }
+    }
+
     @Test("removing observations never turns another outcome into a pass", arguments: 1...20 as ClosedRange<UInt64>)
     func removal(seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)
