@@ -294,7 +294,7 @@ public struct BankJudge: HistoryJudge {
         var funds = funds
         funds.check(among: atomic.transfers.dropFirst(settledTransfers))
         funds.creditsPayeesFirst = creditsPayeesFirst
-        funds.hasUntestedAborts = scope != nil && refusals.secondTries.lures.quota.shortfall != nil
+        funds.hasUntestedAborts = scope != nil && refusals.secondTries.lures.quota.shortfall(under: promise) != nil
         let ofOverdrafts = funds.verdict(
             final: self.final, late: refusals.secondTries.overdraft, trustsAnswers: atomicVerdict.isCorrect)
         if isShared, atomicVerdict.isViolated {
@@ -369,7 +369,7 @@ extension BankJudge: DoubtingJudge {
     package var warningOfUntested: String? {
         let tries = refusals.secondTries
         guard tries.haveBegun, tries.lures.quota.hasMinimum, !tries.ledger.hasOverdraft else { return nil }
-        return tries.lures.quota.shortfall.map { "no-overdraft isn't confirmed: \($0)" }
+        return tries.lures.quota.shortfall(under: promise).map { "no-overdraft, because \($0)" }
     }
 
     package var warningOfLateTries: String? {

@@ -5,13 +5,13 @@ import Verification
 ///
 /// While it first asks to pay 1 more than it has, its neighbour sends it more than both have: a *lure*.
 ///
-/// A bank may pass on only money that the payer has, and then abort for another reason. So after the ``Drains``,
-/// accounts ask to *relay* lures of 1, for as long as the ``RelayQuota`` asks.
+/// A bank may pass on only money that the payer has, and then abort for another reason. So after the ``Drains``
+/// come the ``Relays`` of smaller lures, for as long as the ``RelayQuota`` asks.
 struct Lures: Sendable {
     private let accounts: UInt32
     var areWanted = true
     var quota = RelayQuota()
-    /// The next three are by the number of the turn. This has the wave of each lure that didn't commit.
+    /// The next three are by the number of the try. This has the wave of each lure that didn't commit.
     private var waves: [UInt32: Int] = [:]
     private var asked: Set<UInt32> = []
     private var paid: [UInt32: TransferRecord] = [:]
@@ -23,7 +23,7 @@ struct Lures: Sendable {
     mutating func record(_ attempt: TransferRecord, abortedFor reason: AbortReason?, at key: SecondTry.Key) {
         let isCommitted = attempt.outcome == .committed
         switch key.purpose {
-        case .lure where attempt.amount == 1:
+        case .lure where key.number >= Relays.firstNumber(accounts: Int(accounts)):
             quota.record(lure: attempt, abortedFor: reason)
             if attempt.outcome == .aborted { waves[key.number] = SecondTry.wave(of: attempt) }
         case .relay:
@@ -60,27 +60,6 @@ struct Lures: Sendable {
         guard accounts > 2 else { return neighbour }
         let other = 2 * account &- neighbour
         return other < accounts ? other : nil
-    }
-
-    /// - Parameter odd: the accounts that the drains leave poor. Every second one rests, so that no two relays meet.
-    func relays(by odd: [UInt32], balance: (UInt32) -> Int64) -> [SecondTry] {
-        guard areWanted, quota.wantsMore else { return [] }
-        let all = odd.compactMap { account -> [SecondTry]? in
-            guard balance(account - 1) > 0, balance(account) < BankOperation.amountLimit else { return nil }
-            guard let next = payee(of: account, luredBy: account - 1) else { return nil }
-            let lure = SecondTry(key: .init(.lure, account), from: account - 1, to: account, amount: 1)
-            var relay = SecondTry(key: .init(.relay, account), from: account, to: next, amount: balance(account) + 1)
-            relay.delayNanoseconds = delay(ofRelayBy: account)
-            return [lure, relay]
-        }
-        let first = all.count > 1 ? quota.passes % 2 : 0
-        return stride(from: first, to: all.count, by: 2).flatMap { all[$0] }
-    }
-
-    /// The credit may come at any step of a lure. So relays are spread over its latency, and a quarter more for undoing.
-    private func delay(ofRelayBy account: UInt32) -> UInt64 {
-        let sixteenths = (7 * UInt64(account / 2) + 3 * UInt64(quota.passes / 2)) % 20
-        return quota.meanLatency * sixteenths / 16
     }
 
     /// The payments that committed beside a lure that didn't.

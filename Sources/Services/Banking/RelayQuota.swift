@@ -4,14 +4,18 @@ import Verification
 /// Decides how long the ``Lures`` are relayed, and whether that has tested the aborts that the load had.
 ///
 /// A relay shows something only if its lure aborts. So a cause of aborts is *tested* when enough lures have ended by
-/// it. It also is when the load's rate would have given three times as many: it then needs a conflict or a fault.
+/// it. It is *out of reach* when the load's rate would have given three times as many, as if it needs a fault.
 struct RelayQuota: Sendable {
     private static let dueAborts = 10
     private static let ampleAborts = 30
     /// These count the passes that were answered. A slow bank needs only the fewest.
-    private static let fewestPasses = 4
+    private static let fewestPasses = 6
     private static let usualPasses = 128
     private static let mostPasses = 750
+    /// The next two are at most the load's transfers. A client's retries can hide aborts, so all banks get the first.
+    private static let fewestLures = 1_000
+    /// Frequent aborts can hide rare ones that give the same reason.
+    private static let luresAfterAborts = 4_000
     private static let mostLures = 20_000
     private static let usualTime = UInt64.seconds(10)
     private static let longestTime = UInt64.seconds(60)
@@ -62,30 +66,37 @@ struct RelayQuota: Sendable {
     /// Whether the relays are done without which the verdict is unknown.
     var hasMinimum: Bool {
         let answeredAborts = lures.aborts.filter { $0.key != nil }.values.reduce(0, +)
-        if load.aborts.isEmpty || answeredAborts >= Self.ampleAborts || passes >= Self.usualPasses { return true }
-        return passes >= Self.fewestPasses && elapsed >= Self.usualTime
+        guard passes >= Self.fewestPasses else { return false }
+        if answeredAborts >= Self.ampleAborts || passes >= Self.usualPasses { return true }
+        return lures.transfers >= min(load.transfers, Self.fewestLures) || elapsed >= Self.usualTime
     }
 
     var wantsMore: Bool {
         guard hasMinimum else { return true }
-        guard !isHurried, !untestedCauses.isEmpty else { return false }
-        return passes < Self.mostPasses && lures.transfers < Self.mostLures && elapsed < Self.longestTime
+        guard passes < Self.mostPasses, lures.transfers < Self.mostLures else { return false }
+        guard elapsed < (isHurried ? Self.usualTime : Self.longestTime) else { return false }
+        let hasAborts = !load.aborts.isEmpty || !lures.aborts.isEmpty
+        if hasAborts, lures.transfers < min(load.transfers, Self.luresAfterAborts) { return true }
+        return !untestedCauses.allSatisfy(isOutOfReach)
     }
 
     private var untestedCauses: [AbortReason?] {
-        load.aborts.keys.filter { cause in
-            let expected = lures.transfers * load.aborts[cause, default: 0] / load.transfers
-            return lures.aborts[cause, default: 0] < Self.dueAborts && expected < Self.ampleAborts
-        }
+        load.aborts.keys.filter { lures.aborts[$0, default: 0] < Self.dueAborts }
+    }
+
+    private func isOutOfReach(_ cause: AbortReason?) -> Bool {
+        lures.transfers * load.aborts[cause, default: 0] >= Self.ampleAborts * load.transfers
     }
 
     /// Describes the aborts that weren't tested; nil if all were.
-    var shortfall: String? {
-        let causes = untestedCauses
+    ///
+    /// In an atomic bank, the ``BalanceCeilings`` cover those out of reach. They allow a saga's payee to spend early.
+    func shortfall(under promise: TransactionPromise) -> String? {
+        let causes = untestedCauses.filter { promise.atomicity == .compensated || !isOutOfReach($0) }
         guard !causes.isEmpty else { return nil }
         let inLoad = causes.reduce(0) { $0 + load.aborts[$1, default: 0] }
         let afterwards = causes.reduce(0) { $0 + lures.aborts[$1, default: 0] }
-        return "some aborts were too rare to test whether a payee can spend their money "
-            + "(\(inLoad) of \(load.transfers) transfers in the load, \(afterwards) of \(lures.transfers) after it)"
+        return "too few transfers aborted after the load to test whether a payee can spend their money "
+            + "(\(afterwards) of \(lures.transfers); in the load, \(inLoad) of \(load.transfers))"
     }
 }

@@ -135,7 +135,8 @@ struct SecondTries: Sendable {
         guard ledger.unread.isEmpty else { return WaveOfTries(reads(among: UInt32(funds.balances.count))) }
         let tries = tries(inWave: wave, after: funds, isEnding: isEnding || wave >= Self.mostWaves)
         let operations = tries.flatMap { $0.operations(inWave: UInt16(wave), salt: salt) }
-        var all = WaveOfTries(operations, hasRaces: tries.contains { [.race, .lure].contains($0.key.purpose) })
+        var all = WaveOfTries(
+            operations, hasRaces: tries.contains { [.race, .lure, .funding].contains($0.key.purpose) })
         var place = 0
         for one in tries {
             if one.delayNanoseconds > 0 { all.delays[place] = one.delayNanoseconds }
@@ -154,14 +155,19 @@ struct SecondTries: Sendable {
         let balance = { ledger.balance(of: $0, after: funds) }
         let open = lures.added(to: nextTries(after: funds), balance: balance)
         guard open.isEmpty else { return open }
+        guard drains.tooRichAccount(after: funds, balance: balance) == nil else { return nextRefunds(after: funds) }
         let relays = dueRelays(after: funds)
         return relays.isEmpty ? nextRefunds(after: funds) : relays
     }
 
     private func dueRelays(after funds: FinalFunds) -> [SecondTry] {
-        let odd = drains.chosen.fullTurns(after: funds).filter { $0 % 2 == 1 && $0 < funds.balances.count }
-        let ledger = ledgerBeforeRefunds ?? ledger
-        return lures.relays(by: odd) { ledger.balance(of: $0, after: funds) }
+        guard lures.areWanted, lures.quota.wantsMore else { return [] }
+        let accounts = Set(drains.chosen.fullTurns(after: funds).map(drains.chosen.account(withTurn:)))
+        let relays = Relays(
+            funds: funds, ledger: ledgerBeforeRefunds ?? ledger, accounts: accounts,
+            largestAmount: drains.piece.largest,
+            quota: lures.quota)
+        return relays.tries
     }
 
     private func reads(among accounts: UInt32) -> [BankOperation] {
@@ -350,9 +356,9 @@ struct SecondTries: Sendable {
         return "the check after the load ended before it had tried to spend the money of transfers that abort"
     }
 
-    /// A drain or refund that was refused, although the next attempt at it found the same balance.
+    /// A covered payment that was refused, although the next attempt at it found the same balance.
     private var passingRefusal: String? {
-        let all = allAttempts.filter { [.drain, .refund].contains($0.key.purpose) }
+        let all = allAttempts.filter { [.drain, .funding, .refund].contains($0.key.purpose) }
         for (attempt, next) in zip(all, all.dropFirst()) where attempt.reason == .insufficientFunds {
             let transfer = attempt.transfer
             guard next.key == attempt.key, next.transfer.amount == transfer.amount else { continue }

@@ -57,3 +57,11 @@ struct SecondTry: Sendable {
     static func wave(of attempt: TransferRecord) -> Int { Int(UInt16(truncatingIfNeeded: attempt.transaction >> 5)) }
     static func purpose(ofID id: UInt64) -> Purpose? { Purpose(rawValue: UInt8(id >> 2 & 7)) }
 }
+
+extension BankOperation {
+    /// Whether a client must not send it again after a failure. A second attempt would cover an overdraft by the first.
+    package var isSentOnce: Bool {
+        guard case .transfer(let id, _, _, _, _) = self else { return false }
+        return SecondTry.isAttempt(id: id) && SecondTry.purpose(ofID: id) == .lure
+    }
+}

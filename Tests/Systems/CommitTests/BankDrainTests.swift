@@ -220,9 +220,8 @@ struct BankDrainTests {
     func relay(credit: Int64) throws {
         var lures = 0
         let found = try objections(accounts: 8, aborts: 1) { payment, balances in
-            let isFundedLure = payment.purpose == .lure && payment.amount == 1
-            if isFundedLure { lures += 1 }
-            if isFundedLure, lures == 7 { return conflict }
+            if payment.isFundedLure { lures += 1 }
+            if payment.isFundedLure, lures == 7 { return conflict }
             return payment.settle(in: &balances, credit: payment.purpose == .relay && payment.hasIncoming ? credit : 0)
         }
         #expect(found == (credit == 0 ? [] : ["no-overdraft violated"]))
@@ -253,7 +252,7 @@ struct BankDrainTests {
             #expect(try objections(aborts: 1, lastWave: lastWave) { $0.settle(in: &$1) } == ["true-refusals unknown"])
         }
         let failing = try objections(aborts: 1) {
-            $0.purpose == .lure && $0.amount == 1 ? .failed(.overloaded) : $0.settle(in: &$1)
+            $0.isFundedLure ? .failed(.overloaded) : $0.settle(in: &$1)
         }
         #expect(failing == ["true-refusals unknown"])
     }

@@ -17,6 +17,7 @@ struct AskedPayment {
 
     var purpose: SecondTry.Purpose? { SecondTry.purpose(ofID: id) }
     var wave: Int { Int(UInt16(truncatingIfNeeded: id >> 5)) }
+    var isFundedLure: Bool { purpose == .lure && amount <= unlockedBalance }
     var isRefund: Bool { purpose == .refund }
 
     /// Pays if the balance and the credit cover the amount.

@@ -6,13 +6,16 @@ import Workload
 
 @Suite("Relays wait for the aborts that the load had")
 struct BankRareAbortTests {
-    /// One transfer in `period` aborts. The time limit leaves about 460 lures, and the minimum is about 100.
+    /// One transfer in `period` aborts, unless a rule picks the lures that do.
+    ///
+    /// The time limit leaves about 400 lures, and the minimum is about 100.
     private func judge(
-        period: Int, abortsLures: Bool = true, credit: Int64 = 0, isHurried: Bool = false
+        period: Int, credit: Int64 = 0, isHurried: Bool = false, isSaga: Bool = true,
+        aborts: ((AskedPayment) -> Bool)? = nil
     ) throws -> BankJudge {
         var options = WorkloadOptions(mix: try OperationMix(parsing: "transfer"), keyCount: 64)
         options.keyPrefix = "run"
-        let promise = TransactionPromise(atomicity: .compensated, isolation: .readUncommitted)
+        let promise = TransactionPromise(atomicity: isSaga ? .compensated : .atomic, isolation: .readUncommitted)
         var judge = BankJudge(options: options, promise: promise)
         judge.expectSecondTries(ScopeOfTries(isShared: true, isSample: true, isHurried: isHurried))
         func record(_ operation: BankOperation, _ result: BankResult) {
@@ -29,9 +32,9 @@ struct BankRareAbortTests {
         record(.balances(first: 0, count: 64), .values(balances))
         var lures = 0
         judge.answerSecondTries(from: balances) { payment, balances in
-            if abortsLures, payment.purpose == .lure, payment.amount == 1 {
+            if payment.isFundedLure {
                 lures += 1
-                if lures % period == 0 { return .answered(.aborted(.lockConflict)) }
+                if aborts?(payment) ?? (lures % period == 0) { return .answered(.aborted(.lockConflict)) }
             }
             return payment.settle(in: &balances, credit: payment.purpose == .relay ? credit : 0)
         }
@@ -49,17 +52,29 @@ struct BankRareAbortTests {
         #expect(judge.warningOfUntested == nil)
     }
 
-    @Test("an honest bank passes, whether its aborts go on or need the load", arguments: [(30, true), (10, false)])
-    func honest(period: Int, abortsLures: Bool) throws {
-        let judge = try judge(period: period, abortsLures: abortsLures)
+    @Test("aborts of some amounts or at one participant are reached", arguments: 0..<4, [1...10, 70...100])
+    func selective(participant: Int, amounts: ClosedRange<Int>) throws {
+        let judge = try judge(period: 40, credit: 1) { $0.to % 4 == participant && amounts.contains(Int($0.amount)) }
+        #expect(words(judge).contains("no-overdraft violated"))
+    }
+
+    @Test("an honest saga passes if its aborts come again")
+    func honest() throws {
+        let judge = try judge(period: 30)
         #expect(words(judge) == ["compensated correct", "no-overdraft correct"])
         #expect(judge.warningOfUntested == nil)
+    }
+
+    @Test("aborts that need the load leave only a saga's funds untested", arguments: [false, true])
+    func outOfReach(isSaga: Bool) throws {
+        let judge = try judge(period: 10, isSaga: isSaga) { _ in false }
+        #expect(words(judge) == (isSaga ? ["compensated correct"] : ["atomic correct", "no-overdraft correct"]))
     }
 
     @Test("too few aborts in the time allowed confirm nothing", arguments: [(300, false), (30, true)])
     func untested(period: Int, isHurried: Bool) throws {
         let judge = try judge(period: period, isHurried: isHurried)
         #expect(words(judge) == ["compensated correct"])
-        #expect(judge.warningOfUntested?.contains("1 of \(period + 1) transfers in the load") == true)
+        #expect(judge.warningOfUntested?.contains("in the load, 1 of \(period + 1)") == true)
     }
 }

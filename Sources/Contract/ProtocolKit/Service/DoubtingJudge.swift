@@ -20,7 +20,7 @@ package protocol DoubtingJudge {
     /// Says how to undo the tries that remain, or may still take effect, on shared servers; nil if there are none.
     var warningOfLateTries: String? { get }
 
-    /// Says why the verdict leaves out a property, although the tries have run their course.
+    /// The property that the verdict leaves out although the tries have run their course, with the reason.
     var warningOfUntested: String? { get }
 }
 

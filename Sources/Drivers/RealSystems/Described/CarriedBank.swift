@@ -11,6 +11,7 @@ struct CarriedBank {
     func perform(_ operation: BankOperation, _ call: Call<BankResult>) {
         let request = Self.request(operation)
         if request.verb == .transfer { evidence.writers.add(1, ordering: .relaxed) }
+        if operation.isSentOnce { call.restart = nil }
         carrier.send(request, call) { reply in
             guard let result = Self.result(of: operation, in: reply) else {
                 return carrier.reject(

@@ -12,6 +12,10 @@ locks = collections.defaultdict(asyncio.Lock)
 counts = collections.Counter()
 
 
+def is_first(connection):
+    return connection.get_extra_info("sockname") == servers[0].sockets[0].getsockname()
+
+
 def lock_of(payer, connection):
     scopes = {"lock-per-connection": connection, "lock-per-coordinator": connection.get_extra_info("sockname")}
     return locks[payer, scopes.get(flaw)]
@@ -19,6 +23,7 @@ def lock_of(payer, connection):
 
 async def transfer(connection, number, payer, payee, amount, _payees=1):
     is_after_load = number & 1 << 31
+    is_lure = number >> 2 & 7 == 6
     step = 0.01 if is_after_load and flaw not in ("none", "six-connections", "one-leader", "sick-coordinators") else 0
     async with lock_of(payer, connection):
         credit = incoming[payer] if flaw == "spends-prepared" else 0
@@ -29,7 +34,7 @@ async def transfer(connection, number, payer, payee, amount, _payees=1):
         await asyncio.sleep(3 * step)
         incoming[payee] -= amount
         counts["prepared"] += 1
-        if counts["prepared"] % 5 == 0 and (amount == 1 or not is_after_load):
+        if counts["prepared"] % 5 == 0 and (is_lure or not is_after_load):
             return "+ABORTED lock-conflict"
         balances[payer] -= amount
         balances[payee] += amount
@@ -41,10 +46,9 @@ def array(numbers):
 
 
 async def answer(connection, words):
-    is_first = connection.get_extra_info("sockname") == servers[0].sockets[0].getsockname()
-    if flaw in ("one-leader", "six-connections") and not is_first and words != ["PING"]:
+    if flaw in ("one-leader", "six-connections") and not is_first(connection) and words != ["PING"]:
         return "-MOVED 0"
-    if flaw == "sick-coordinators" and not is_first and words[0] == "TRANSFER":
+    if flaw == "sick-coordinators" and not is_first(connection) and words[0] == "TRANSFER":
         return "+ABORTED participant-unavailable"
     match words:
         case ["PING"]:
@@ -64,7 +68,7 @@ async def answer(connection, words):
 
 async def serve(reader, writer):
     room = {"full": 0, "six-connections": 6}.get(flaw, 1000)
-    is_refused = counts["connections"] >= room and counts["prepared"] > 0
+    is_refused = is_first(writer) and counts["connections"] >= room and counts["prepared"] > 0
     counts["connections"] += 1
     while not is_refused and (head := await reader.readline()):
         lines = [(await reader.readline()).decode().strip() for _ in range(2 * int(head[1:]))]

@@ -16,7 +16,7 @@ struct LibraryTests {
         "a bank is held to its promise, also if its adapter wants a socket",
         arguments: [
             ("isolated", "socket", Int32(0)), ("isolated", "dirty", 4), ("compensated", "half-done", 4),
-            ("atomic", "overdraft", 4), ("compensated", "stingy", 4),
+            ("atomic", "overdraft", 4), ("compensated", "stingy", 4), ("compensated", "rolls-back", 4),
         ])
     func bank(promise: String, way: String, status: Int32) async throws {
         let run = try await OwnSystem.run(

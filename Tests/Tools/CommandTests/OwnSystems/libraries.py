@@ -9,14 +9,22 @@ import sys
 
 way = os.environ["WAY"]
 accounts, nodes, paid = {}, [], []
+rolled_back = set()
 REFUSED = {"type": "error", "code": 22}
 FREE = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end return 0"
 
 
 def transfer(request):
+    # It lends 1 against a credit that it has just rolled back, as if the payee had been quicker.
+    if way == "rolls-back" and request["amount"] <= 100 and request["msg_id"] % 7 == 6:
+        rolled_back.add(request["to"])
+        return {"type": "error", "code": 11}
+    rolled_back.discard(request["to"])
+    is_relay = int(request["id"]) & 0x8000001C == 0x8000001C
+    credit = is_relay and request["from"] in rolled_back
     if way == "conflicts" and request["msg_id"] % 4 == 3 or way == "stuck" and request["from"] == 0:
         return {"type": "error", "code": 30}
-    if accounts[request["from"]] < request["amount"] and way != "overdraft":
+    if accounts[request["from"]] + credit < request["amount"] and way != "overdraft":
         return REFUSED
     if way == "reserved" and request["from"] == 0 and request["amount"] == accounts[0]:
         return {"type": "error", "code": 13}
