@@ -24,7 +24,7 @@ struct Relays {
         let poor = accounts.filter { $0 % 2 == side && accounts.contains($0 ^ 1) }.sorted()
         let shifts = poor.compactMap(shift(from:))
         let free = accounts.subtracting(shifts.flatMap { $0.accounts })
-        let ready = poor.filter { free.contains($0) && free.contains(payer(of: $0)) && balance(payer(of: $0)) > 0 }
+        let ready = poor.filter { free.contains($0) && free.contains(neighbour(of: $0)) && balance(payer(of: $0)) > 0 }
         // Every second one rests, so that no two relays meet.
         let first = ready.count > 1 ? quota.passes % 2 : 0
         return stride(from: first, to: ready.count, by: 2).flatMap { lureAndRelay(by: ready[$0]) } + shifts
@@ -45,8 +45,14 @@ struct Relays {
     }
 
     /// The other neighbour, because opposite transfers deadlock a bank that locks the payer first.
-    private func payer(of account: UInt32) -> UInt32 {
+    private func neighbour(of account: UInt32) -> UInt32 {
         funds.balances.count > 2 ? 2 * account &- (account ^ 1) : account ^ 1
+    }
+
+    /// If the neighbour has run out of money, it changes places with the partner.
+    private func payer(of account: UInt32) -> UInt32 {
+        let neighbour = neighbour(of: account)
+        return balance(neighbour) < min(BankSource.largestAmount, balance(account ^ 1)) ? account ^ 1 : neighbour
     }
 
     /// Nil if the account is poor enough.
@@ -58,10 +64,11 @@ struct Relays {
 
     private func lureAndRelay(by account: UInt32) -> [SecondTry] {
         let payer = payer(of: account)
+        let payee = payer == account ^ 1 ? neighbour(of: account) : account ^ 1
         let spread = 1 + (61 * Int64(account) + 37 * Int64(quota.passes)) % BankSource.largestAmount
         let amount = min(quota.passes % 7 == 0 ? 1 : spread, balance(payer))
         let lure = SecondTry(key: key(.lure, account), from: payer, to: account, amount: amount)
-        var relay = SecondTry(key: key(.relay, account), from: account, to: account ^ 1, amount: balance(account) + 1)
+        var relay = SecondTry(key: key(.relay, account), from: account, to: payee, amount: balance(account) + 1)
         relay.delayNanoseconds = delay(ofRelayBy: account)
         return [lure, relay]
     }

@@ -240,6 +240,16 @@ struct BankDrainTests {
         #expect(routes.filter { routes.contains([$0[0], $0[2], $0[1]]) }.isEmpty)
     }
 
+    @Test("relays go on when a payer has run out of money", arguments: 2...5)
+    func poorPayer(accounts: Int) throws {
+        var lures = 0
+        let found = try objections(accounts: accounts, opening: Array(repeating: 10, count: accounts), aborts: 1) {
+            if $0.isFundedLure { lures += 1 }
+            return $0.settle(in: &$1)
+        }
+        #expect(found.isEmpty && lures >= 12)
+    }
+
     @Test("relays that are cut short or only fail are no pass")
     func missingRelays() throws {
         var first = Int.max
