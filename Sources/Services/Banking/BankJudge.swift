@@ -295,6 +295,7 @@ public struct BankJudge: HistoryJudge {
         funds.check(among: atomic.transfers.dropFirst(settledTransfers))
         funds.creditsPayeesFirst = creditsPayeesFirst
         funds.hasUntestedAborts = scope != nil && refusals.secondTries.lures.quota.shortfall(under: promise) != nil
+        if refusals.verdict == nil { funds.doubtOfRelays = refusals.secondTries.lures.quota.doubt(under: promise) }
         let ofOverdrafts = funds.verdict(
             final: self.final, late: refusals.secondTries.overdraft, trustsAnswers: atomicVerdict.isCorrect)
         if isShared, atomicVerdict.isViolated {
@@ -368,7 +369,11 @@ extension BankJudge: DoubtingJudge {
 
     package var warningOfUntested: String? {
         let tries = refusals.secondTries
-        guard tries.haveBegun, tries.lures.quota.hasMinimum, !tries.ledger.hasOverdraft else { return nil }
+        guard tries.haveBegun, !creditsPayeesFirst, !tries.ledger.hasOverdraft, let finalFunds else { return nil }
+        guard tries.wrongBalance(after: finalFunds) == nil, tries.falseRefusal(after: finalFunds) == nil else {
+            return nil
+        }
+        guard tries.doubt(after: finalFunds) == nil, tries.lures.quota.doubt(under: promise) == nil else { return nil }
         return tries.lures.quota.shortfall(under: promise).map { "no-overdraft, because \($0)" }
     }
 

@@ -22,6 +22,7 @@ struct FundsEvidence: Sendable {
     private var doubtingCeilings: BalanceCeilings?
     var creditsPayeesFirst = false
     var hasUntestedAborts = false
+    var doubtOfRelays: String?
 
     init(opening: [Int64], promise: TransactionPromise) {
         let compensates = promise.atomicity == .compensated
@@ -72,6 +73,8 @@ struct FundsEvidence: Sendable {
                 reason: "payees get money before the payer's funds are checked, so taking it back may overdraw them")
         } else if let account = debts.keys.min() {
             verdict = .unknown(reason: "account \(account) was below zero before the load")
+        } else if refused > 0, let doubtOfRelays {
+            verdict = .unknown(reason: doubtOfRelays)
         } else if refused > 0, hasCommitted, !hasUntestedAborts {
             verdict = .correct
         } else {

@@ -68,9 +68,10 @@ struct Lures: Sendable {
     }
 
     /// A saga may be unable to take a lure back, and to answer `balances`, until these have committed.
+    /// With a rival, the account may be short of 2.
     var repayments: [SecondTry] {
         taken.filter { !repaid.contains($0.from) }.map {
-            SecondTry(key: .init(.refund, min($0.from, $0.to)), from: $0.to, to: $0.from, amount: 1)
+            SecondTry(key: .init(.refund, min($0.from, $0.to)), from: $0.to, to: $0.from, amount: min(2, $0.amount))
         }
     }
 }

@@ -4,7 +4,7 @@ import Verification
 /// Decides how long the ``Lures`` are relayed, and whether that has tested the aborts that the load had.
 ///
 /// A relay shows something only if its lure aborts. So a cause of aborts is *tested* when enough lures have ended by
-/// it. It is *out of reach* when the load's rate would have given three times as many, as if it needs a fault.
+/// it. It is *out of reach* when lures abort far less often than the load did, as if it needs a fault or that load.
 struct RelayQuota: Sendable {
     private static let dueAborts = 10
     private static let ampleAborts = 30
@@ -34,27 +34,39 @@ struct RelayQuota: Sendable {
 
     /// Whether there is no time to wait for rare aborts.
     var isHurried = false
+    var hasFaults = false
     private var load = Tally()
     private var lures = Tally()
     private var answeredWaves: Set<Int> = []
     private var latencies = (sum: UInt64(0), count: UInt64(0))
+    private var slowAborts = (sum: UInt64(0), count: UInt64(0))
     private var span = (start: UInt64.max, end: UInt64.min)
 
     var passes: Int { answeredWaves.count }
 
     var meanLatency: UInt64 { latencies.sum / max(1, latencies.count) }
 
+    /// An abort may follow a timeout.
+    var latencyOfSlowAborts: UInt64 { max(meanLatency, min(.seconds(2), slowAborts.sum / max(1, slowAborts.count))) }
+
+    var hasAborts: Bool { !load.aborts.isEmpty || !lures.aborts.isEmpty }
+
     private var elapsed: UInt64 { span.end - min(span.start, span.end) }
 
     /// Takes a transfer of the load.
     mutating func note(_ transfer: TransferRecord, abortedFor reason: AbortReason?) {
-        load.add(transfer, abortedFor: reason)
+        if transfer.amount <= BankSource.largestAmount { load.add(transfer, abortedFor: reason) }
     }
 
     mutating func record(lure: TransferRecord, abortedFor reason: AbortReason?) {
+        let latency = lure.returnedNanoseconds - min(lure.returnedNanoseconds, lure.invokedNanoseconds)
+        if lure.outcome == .aborted, passes > 1, latency > 2 * meanLatency {
+            slowAborts.sum += latency
+            slowAborts.count += 1
+        }
         if lure.outcome == .committed || reason != nil {
             answeredWaves.insert(SecondTry.wave(of: lure))
-            latencies.sum += lure.returnedNanoseconds - min(lure.returnedNanoseconds, lure.invokedNanoseconds)
+            latencies.sum += latency
             latencies.count += 1
             span.start = min(span.start, lure.invokedNanoseconds)
             span.end = max(span.end, lure.returnedNanoseconds)
@@ -75,28 +87,39 @@ struct RelayQuota: Sendable {
         guard hasMinimum else { return true }
         guard passes < Self.mostPasses, lures.transfers < Self.mostLures else { return false }
         guard elapsed < (isHurried ? Self.usualTime : Self.longestTime) else { return false }
-        let hasAborts = !load.aborts.isEmpty || !lures.aborts.isEmpty
         if hasAborts, lures.transfers < min(load.transfers, Self.luresAfterAborts) { return true }
         return !untestedCauses.allSatisfy(isOutOfReach)
     }
 
     private var untestedCauses: [AbortReason?] {
-        load.aborts.keys.filter { lures.aborts[$0, default: 0] < Self.dueAborts }
+        load.aborts.keys.filter { lures.aborts[$0, default: 0] < Self.dueAborts || isOutOfReach($0) }
     }
 
     private func isOutOfReach(_ cause: AbortReason?) -> Bool {
-        lures.transfers * load.aborts[cause, default: 0] >= Self.ampleAborts * load.transfers
+        let expected = lures.transfers * load.aborts[cause, default: 0] / load.transfers
+        return expected >= Self.ampleAborts && expected > 4 * lures.aborts[cause, default: 0]
     }
 
-    /// Describes the aborts that weren't tested; nil if all were.
+    /// Says what the relays haven't tested; nil if nothing is left.
     ///
     /// In an atomic bank, the ``BalanceCeilings`` cover those out of reach. They allow a saga's payee to spend early.
     func shortfall(under promise: TransactionPromise) -> String? {
         let causes = untestedCauses.filter { promise.atomicity == .compensated || !isOutOfReach($0) }
-        guard !causes.isEmpty else { return nil }
+        guard causes.isEmpty else { return "the check after the load met too few aborts \(counts(of: causes))" }
+        return hasMinimum ? nil : "the check after the load found too few neighbouring accounts to use"
+    }
+
+    /// A saga that often aborts under load alone may have overdrawn accounts unseen.
+    func doubt(under promise: TransactionPromise) -> String? {
+        let causes = untestedCauses.filter(isOutOfReach)
+        guard promise.atomicity == .compensated, !hasFaults, !causes.isEmpty else { return nil }
+        return "undoing a transfer may overdraw its payee, and the check after the load met too few aborts to tell "
+            + "\(counts(of: causes)); try fewer --clients or a larger --key-count"
+    }
+
+    private func counts(of causes: [AbortReason?]) -> String {
         let inLoad = causes.reduce(0) { $0 + load.aborts[$1, default: 0] }
         let afterwards = causes.reduce(0) { $0 + lures.aborts[$1, default: 0] }
-        return "too few transfers aborted after the load to test whether a payee can spend their money "
-            + "(\(afterwards) of \(lures.transfers); in the load, \(inLoad) of \(load.transfers))"
+        return "(\(afterwards) in \(lures.transfers) transfers; the load had \(inLoad) in \(load.transfers))"
     }
 }

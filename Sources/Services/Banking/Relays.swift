@@ -58,7 +58,7 @@ struct Relays {
     /// Nil if the account is poor enough.
     private func shift(from account: UInt32) -> SecondTry? {
         let money = balance(account)
-        guard money > balance(account ^ 1) || money >= largestAmount else { return nil }
+        guard money > balance(account ^ 1) || money + 2 > largestAmount else { return nil }
         return SecondTry(key: key(.funding, account), from: account, to: account ^ 1, amount: min(money, largestAmount))
     }
 
@@ -67,15 +67,35 @@ struct Relays {
         let payee = payer == account ^ 1 ? neighbour(of: account) : account ^ 1
         let spread = 1 + (61 * Int64(account) + 37 * Int64(quota.passes)) % BankSource.largestAmount
         let amount = min(quota.passes % 7 == 0 ? 1 : spread, balance(payer))
-        let lure = SecondTry(key: key(.lure, account), from: payer, to: account, amount: amount)
-        var relay = SecondTry(key: key(.relay, account), from: account, to: payee, amount: balance(account) + 1)
-        relay.delayNanoseconds = delay(ofRelayBy: account)
-        return [lure, relay]
+        var lure = SecondTry(key: key(.lure, account), from: payer, to: account, amount: amount)
+        guard var rival = rival(of: lure, payee: payee) else {
+            return [lure, relay(by: account, to: payee, beyond: 0)]
+        }
+        // A conflict may abort the first transfer or the second.
+        let gap = quota.meanLatency / 8
+        if quota.passes / 6 % 3 == 2 { rival.delayNanoseconds = gap } else { lure.delayNanoseconds = gap }
+        return [rival, lure, relay(by: account, to: payee, beyond: rival.to == account ? 1 : 0)]
+    }
+
+    /// A transfer of 1 that conflicts with the lure. In turn there is none, one by its payer, and one by its payee.
+    private func rival(of lure: SecondTry, payee: UInt32) -> SecondTry? {
+        guard quota.hasAborts, lure.amount > 1 else { return nil }
+        let key = key(.relay, UInt32(funds.balances.count) + lure.to)
+        switch (Int(lure.to / 4) + quota.passes / 2) % 3 {
+        case 1 where balance(lure.from) > lure.amount:
+            return SecondTry(key: key, from: lure.from, to: lure.to, amount: 1)
+        case 2 where balance(lure.to) > 0: return SecondTry(key: key, from: lure.to, to: payee, amount: 1)
+        default: return nil
+        }
     }
 
     /// The credit may come at any step of a lure. So relays are spread over its latency, and a quarter more for undoing.
-    private func delay(ofRelayBy account: UInt32) -> UInt64 {
+    private func relay(by account: UInt32, to payee: UInt32, beyond income: Int64) -> SecondTry {
+        var relay = SecondTry(
+            key: key(.relay, account), from: account, to: payee, amount: balance(account) + income + 1)
         let sixteenths = (7 * UInt64(account / 2) + 3 * UInt64(quota.passes / 2)) % 20
-        return quota.meanLatency * sixteenths / 16
+        let latency = quota.passes / 4 % 2 == 1 ? quota.latencyOfSlowAborts : quota.meanLatency
+        relay.delayNanoseconds = latency * sixteenths / 16
+        return relay
     }
 }

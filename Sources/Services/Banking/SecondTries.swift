@@ -57,6 +57,7 @@ struct SecondTries: Sendable {
         drains.shapes = shapes
         patience.isShared = scope.isShared
         lures.quota.isHurried = scope.isHurried
+        lures.quota.hasFaults = scope.hasFaults
         drains.chosen.adopt(scope)
     }
 

@@ -1,5 +1,6 @@
 import ProtocolKit
 import Testing
+import Verification
 import Workload
 
 @testable import Banking
@@ -10,14 +11,15 @@ struct BankRareAbortTests {
     ///
     /// The time limit leaves about 400 lures, and the minimum is about 100.
     private func judge(
-        period: Int, credit: Int64 = 0, isHurried: Bool = false, isSaga: Bool = true,
+        period: Int, credit: Int64 = 0, isHurried: Bool = false, isSaga: Bool = true, hasFaults: Bool = false,
         aborts: ((AskedPayment) -> Bool)? = nil
     ) throws -> BankJudge {
         var options = WorkloadOptions(mix: try OperationMix(parsing: "transfer"), keyCount: 64)
         options.keyPrefix = "run"
         let promise = TransactionPromise(atomicity: isSaga ? .compensated : .atomic, isolation: .readUncommitted)
         var judge = BankJudge(options: options, promise: promise)
-        judge.expectSecondTries(ScopeOfTries(isShared: true, isSample: true, isHurried: isHurried))
+        judge.expectSecondTries(
+            ScopeOfTries(isShared: true, isSample: true, isHurried: isHurried, hasFaults: hasFaults))
         func record(_ operation: BankOperation, _ result: BankResult) {
             judge.record(client: 0, user: 0, note: operation, completion: .answered(result), sent: 0, received: 0)
         }
@@ -36,7 +38,7 @@ struct BankRareAbortTests {
                 lures += 1
                 if aborts?(payment) ?? (lures % period == 0) { return .answered(.aborted(.lockConflict)) }
             }
-            return payment.settle(in: &balances, credit: payment.purpose == .relay ? credit : 0)
+            return payment.settle(in: &balances, credit: payment.purpose == .relay ? 2 * credit : 0)
         }
         return judge
     }
@@ -65,16 +67,36 @@ struct BankRareAbortTests {
         #expect(judge.warningOfUntested == nil)
     }
 
-    @Test("aborts that need the load leave only a saga's funds untested", arguments: [false, true])
-    func outOfReach(isSaga: Bool) throws {
-        let judge = try judge(period: 10, isSaga: isSaga) { _ in false }
-        #expect(words(judge) == (isSaga ? ["compensated correct"] : ["atomic correct", "no-overdraft correct"]))
+    @Test("a saga's aborts that need the load are no pass, even if a few others come")
+    func outOfReach() throws {
+        let few = { (lure: AskedPayment) in lure.amount % 40 == 0 }
+        #expect(try words(judge(period: 2, aborts: few)) == ["compensated correct", "no-overdraft unknown"])
+        #expect(try words(judge(period: 2, hasFaults: true, aborts: few)) == ["compensated correct"])
+        #expect(try words(judge(period: 2, isSaga: false, aborts: few)) == ["atomic correct", "no-overdraft correct"])
+    }
+
+    @Test("some lures meet a rival on either side, and some relays wait for a slow abort")
+    func circumstances() {
+        var quota = RelayQuota()
+        for wave in 0..<UInt64(4) {
+            let lure = TransferRecord(
+                transaction: wave << 5, from: 2, to: 1, receivers: 1, amount: 5,
+                outcome: wave < 3 ? .committed : .aborted,
+                client: 0, invokedNanoseconds: 0, returnedNanoseconds: wave < 3 ? 10 : 1_600)
+            quota.record(lure: lure, abortedFor: wave < 3 ? nil : .lockConflict)
+        }
+        let funds = FinalFunds(balances: (0..<64).map { $0 % 2 == 0 ? 5 : 1_000 }, margins: [])
+        let tries = Relays(funds: funds, ledger: LateLedger(), accounts: Set(0..<64), largestAmount: 999, quota: quota)
+            .tries
+        let rivals = tries.filter { $0.key.purpose == .relay && $0.amount == 1 }
+        #expect(Set(rivals.map { $0.from % 2 }) == [0, 1])
+        #expect(tries.contains { $0.delayNanoseconds >= 1_500 })
     }
 
     @Test("too few aborts in the time allowed confirm nothing", arguments: [(300, false), (30, true)])
     func untested(period: Int, isHurried: Bool) throws {
         let judge = try judge(period: period, isHurried: isHurried)
         #expect(words(judge) == ["compensated correct"])
-        #expect(judge.warningOfUntested?.contains("in the load, 1 of \(period + 1)") == true)
+        #expect(judge.warningOfUntested?.contains("the load had 1 in \(period + 1)") == true)
     }
 }

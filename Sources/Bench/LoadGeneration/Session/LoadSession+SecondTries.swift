@@ -12,8 +12,9 @@ extension LoadSession {
         let isShared = plan.subject.sharesServers
         let hasFile = plan.systemFile != nil
         return ScopeOfTries(
-            isShared: isShared, allowsOtherUsers: isShared && hasFile, isSample: !hasFile, isHurried: plan.followsEvents
-        )
+            isShared: isShared, allowsOtherUsers: isShared && hasFile, isSample: !hasFile,
+            isHurried: plan.followsEvents,
+            hasFaults: !plan.faults.isEmpty)
     }
 
     /// Gives up the tries on shared servers, and allows ten minutes to undo them.

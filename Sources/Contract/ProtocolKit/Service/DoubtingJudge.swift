@@ -33,12 +33,17 @@ package struct ScopeOfTries: Sendable {
     package let isSample: Bool
     /// Whether the time limit is too short to wait for rare events.
     package let isHurried: Bool
+    package let hasFaults: Bool
 
-    package init(isShared: Bool, allowsOtherUsers: Bool = false, isSample: Bool = false, isHurried: Bool = false) {
+    package init(
+        isShared: Bool, allowsOtherUsers: Bool = false, isSample: Bool = false, isHurried: Bool = false,
+        hasFaults: Bool = false
+    ) {
         self.isShared = isShared
         self.allowsOtherUsers = allowsOtherUsers
         self.isSample = isSample
         self.isHurried = isHurried
+        self.hasFaults = hasFaults
     }
 }
 
