@@ -16,6 +16,8 @@ struct SearchAccount {
     private(set) var leaderChanges = 0
     private(set) var leaders: Set<Int> = []
     private(set) var answeredKinds: Set<String> = []
+    /// How many verdicts have left each property out.
+    private(set) var untested: [String: Int] = [:]
     private(set) var tally = CommandTally()
     /// For each kind, why it has missed in each round in which it did.
     private var misses: [FaultKind: [String]] = [:]
@@ -33,6 +35,7 @@ struct SearchAccount {
             return misses[kind, default: []].append(reason)
         }
         provedRounds += 1
+        if let property = outcome.record?.untestedProperty { untested[property, default: 0] += 1 }
         tally += outcome.tally
         operations += outcome.record?.arrivals.completed ?? UInt64(outcome.tally[.command])
         answeredKinds.formUnion((outcome.record?.operations ?? []).filter { $0.completed > 0 }.map(\.kind))

@@ -105,6 +105,9 @@ struct SystemSearch {
         if draw.showsLeader { summary.leadership = (account.leaderChanges, account.leaders.count) }
         summary.commands = account.tally.words
         summary.notes = reasonToRunAlone.map { ["Rounds ran one at a time: \($0). --jobs overrides that."] } ?? []
+        for (property, rounds) in account.untested.sorted(by: { $0.key < $1.key }) {
+            summary.notes.append("Not confirmed: \(property), in \(rounds) of \(account.provedRounds) correct rounds.")
+        }
         if account.longestFaultNanoseconds > 0 {
             let milliseconds = account.longestFaultNanoseconds / .milliseconds(1)
             let length = milliseconds < 1_000 ? "\(milliseconds) ms" : "about \(milliseconds / 1_000) s"

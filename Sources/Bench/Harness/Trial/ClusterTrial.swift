@@ -300,7 +300,7 @@ extension ClusterTrial {
             seen.notes.append(warning)
             environment.interruption.warn(warning)
         }
-        if let untested = status.warningOfUntested { seen.notes.append(TrialRecord.untestedPrefix + untested) }
+        if let untested = status.warningOfUntested { seen.notes.append(TrialRecord.warning(ofUntested: untested)) }
         seen.measured.serverErrors = status.serverErrors.isEmpty ? nil : status.serverErrors
         seen.load?.finalReads = status.lacksFinalState ? .unanswered : status.hasFinalReads ? .answered : .absent
         seen.load?.hasLoneWriter = status.hasLoneWriter

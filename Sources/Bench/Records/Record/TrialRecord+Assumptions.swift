@@ -1,6 +1,4 @@
 extension TrialRecord {
-    /// The start of the warning that names a promise without evidence.
-    package static let untestedPrefix = "the verdict leaves out "
     private static let assumptionPrefix = "an assumption of the algorithm didn't hold: "
 
     /// The warning that the run went beyond what the algorithm is proved to tolerate.

@@ -11,7 +11,7 @@ enum Doubts {
         causes(results.records) + unproved(explainsVerdicts ? results.records : [])
             + beyondAssumptions(results.records) + unfinishedChanges(results.records) + sparse(results.records)
             + Finality.sentences(for: results.records) + idle(results.records) + incomplete(results)
-            + shortCounts(results.records) + unequal(results.records) + untested(results.records)
+            + shortCounts(results.records) + unequal(results.records)
     }
 
     /// Says in one line each that trials ran once, and that they were simulated.
@@ -129,13 +129,6 @@ enum Doubts {
         guard let first = reasons.first else { return [] }
         let others = Set(reasons).count > 1 ? ", for example" : ""
         return [doubt("\(of(reasons.count, records.count, isFirst: true)) can't be proved correct\(others): \(first).")]
-    }
-
-    private static func untested(_ records: [TrialRecord]) -> [Sentence] {
-        records.filter(\.verdict.isCorrect).orderedGroups { $0.plan.variant }.compactMap { variant, own in
-            let warning = own.flatMap(\.warnings).first { $0.hasPrefix(TrialRecord.untestedPrefix) }
-            return warning.map { doubt("For \(variant), \($0).") }
-        }
     }
 
     private static func beyondAssumptions(_ records: [TrialRecord]) -> [Sentence] {

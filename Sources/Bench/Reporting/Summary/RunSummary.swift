@@ -44,6 +44,10 @@ struct RunSummary {
         if down > 0 {
             return Sentence(text: "\(part(down)) ended before service was back. No answer was wrong.", tone: .doubt)
         }
+        if case let notes = records.notesOnUntested, !notes.isEmpty {
+            let held = records.count == 1 ? "Correct: \(rows[0].properties)." : "No trial broke a promise."
+            return Sentence(text: ([held] + notes).joined(separator: " "), tone: .doubt)
+        }
         if case let contended = records.count(where: \.verdict.isCorrect), contended < records.count {
             return Sentence(text: "Every contended trial kept its promises. A lone client tests nothing.", tone: .good)
         }

@@ -63,6 +63,17 @@ struct AssessmentTests {
         }
     }
 
+    @Test("a property that a verdict leaves out reaches the reports")
+    func untested() throws {
+        var seen = try ObservedTrial.observations()
+        let whole = seen.assessed
+        seen.notes.append(TrialRecord.warning(ofUntested: "no-overdraft, because nothing aborted"))
+        #expect([whole].notesOnUntested.isEmpty)
+        #expect([seen.assessed].notesOnUntested == ["Not confirmed: no-overdraft."])
+        let three = [seen.assessed, whole, seen.assessed]
+        #expect(three.notesOnUntested == ["Not confirmed: no-overdraft, in 2 of 3 trials of \(whole.plan.variant)."])
+    }
+
     @Test("removing observations never turns another outcome into a pass", arguments: 1...20 as ClosedRange<UInt64>)
     func removal(seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)
