@@ -262,7 +262,7 @@ struct SecondTries: Sendable {
         guard let (account, balance) = ledger.overdrafts.min(by: { $0.key < $1.key }) else { return nil }
         let own = attempts[account, default: []].filter { $0.key.purpose != .refund }
         let last = own.filter { $0.wave == own.last?.wave }
-        let paid = last.count { $0.transfer.outcome == .committed }
+        let paid = last.count { $0.key.purpose != .relay && $0.transfer.outcome == .committed }
         let cause = paid > 1 ? "by \(paid) payments at the same time" : "after the load"
         let lure = allAttempts.filter {
             $0.key.purpose == .lure && $0.transfer.to == account && $0.wave == last.last?.wave

@@ -57,7 +57,8 @@ struct BankRareAbortTests {
     @Test("aborts of some amounts or at one participant are reached", arguments: 0..<4, [1...10, 70...100])
     func selective(participant: Int, amounts: ClosedRange<Int>) throws {
         let judge = try judge(period: 40, credit: 1) { $0.to % 4 == participant && amounts.contains(Int($0.amount)) }
-        #expect(words(judge).contains("no-overdraft violated"))
+        let example = judge.verdicts(budgetNanoseconds: .seconds(60)).first { $0.property == "no-overdraft" }
+        #expect(example?.verdict.counterexample?.summary.contains("after the load") == true)
     }
 
     @Test("an honest saga passes if its aborts come again")
