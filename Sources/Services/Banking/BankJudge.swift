@@ -295,7 +295,8 @@ public struct BankJudge: HistoryJudge {
         funds.check(among: atomic.transfers.dropFirst(settledTransfers))
         funds.creditsPayeesFirst = creditsPayeesFirst
         funds.hasUntestedAborts = scope != nil && refusals.secondTries.lures.quota.shortfall(under: promise) != nil
-        if refusals.verdict == nil { funds.doubtOfRelays = refusals.secondTries.lures.quota.doubt(under: promise) }
+        funds.hasEndedTries = finalFunds != nil && refusals.verdict == nil
+        funds.doubtOfRelays = refusals.secondTries.lures.quota.doubt(under: promise)
         let ofOverdrafts = funds.verdict(
             final: self.final, late: refusals.secondTries.overdraft, trustsAnswers: atomicVerdict.isCorrect)
         if isShared, atomicVerdict.isViolated {

@@ -20,22 +20,29 @@ struct FundsEvidence: Sendable {
     private var ceilings: BalanceCeilings
     /// A saga may credit the payee first, and wait until it can take that back. So these only raise a doubt.
     private var doubtingCeilings: BalanceCeilings?
+    /// These stand in for the relays if those haven't tested a saga's aborts.
+    private var floors: BalanceFloors?
     var creditsPayeesFirst = false
     var hasUntestedAborts = false
+    /// If not, the reason for that says more than a lack of relays.
+    var hasEndedTries = false
     var doubtOfRelays: String?
 
     init(opening: [Int64], promise: TransactionPromise) {
         let compensates = promise.atomicity == .compensated
         ceilings = BalanceCeilings(opening: opening, abortedMoney: compensates ? .always : .never)
         doubtingCeilings = compensates ? BalanceCeilings(opening: opening, abortedMoney: .untilAnswer) : nil
+        floors = compensates ? BalanceFloors(opening: opening) : nil
         total = opening.reduce(0) { $0 &+ max(0, $1) }
         debts = Dictionary(uniqueKeysWithValues: zip(0..., opening).filter { $0.1 < 0 })
     }
 
     mutating func record(_ transfer: TransferRecord, _ completion: Completion<BankResult>) {
         if transfer.outcome == .committed { hasCommitted = true }
+        let lacksFunds = if case .answered(.aborted(.insufficientFunds)) = completion { true } else { false }
+        if transfer.outcome == .aborted, !lacksFunds { floors?.note(aborted: transfer) }
         guard transfer.amount > BankSource.largestAmount else { return }
-        if case .answered(.aborted(.insufficientFunds)) = completion { refused += 1 }
+        if lacksFunds { refused += 1 }
         guard transfer.outcome == .committed, transfer.amount > total else { return }
         paid += 1
         firstPaid = firstPaid ?? transfer
@@ -45,6 +52,7 @@ struct FundsEvidence: Sendable {
     mutating func check(among transfers: ArraySlice<TransferRecord>) {
         ceilings.check(among: transfers)
         doubtingCeilings?.check(among: transfers)
+        floors?.check(among: transfers)
     }
 
     /// The verdict on `no-overdraft`; nil if the run hasn't tested it.
@@ -73,8 +81,12 @@ struct FundsEvidence: Sendable {
                 reason: "payees get money before the payer's funds are checked, so taking it back may overdraw them")
         } else if let account = debts.keys.min() {
             verdict = .unknown(reason: "account \(account) was below zero before the load")
-        } else if refused > 0, let doubtOfRelays {
+        } else if hasEndedTries, refused > 0, let doubtOfRelays {
             verdict = .unknown(reason: doubtOfRelays)
+        } else if hasUntestedAborts, hasEndedTries, let account = floors?.exposedAccount {
+            verdict = .unknown(
+                reason: "account \(account) was nearly empty, and may have spent the money of a transfer that aborted; "
+                    + "with a larger --key-count, fewer accounts run empty")
         } else if refused > 0, hasCommitted, !hasUntestedAborts {
             verdict = .correct
         } else {

@@ -12,7 +12,7 @@ struct BankRareAbortTests {
     /// The time limit leaves about 400 lures, and the minimum is about 100.
     private func judge(
         period: Int, credit: Int64 = 0, isHurried: Bool = false, isSaga: Bool = true, hasFaults: Bool = false,
-        aborts: ((AskedPayment) -> Bool)? = nil
+        opening: Int64 = 1_000, aborts: ((AskedPayment) -> Bool)? = nil
     ) throws -> BankJudge {
         var options = WorkloadOptions(mix: try OperationMix(parsing: "transfer"), keyCount: 64)
         options.keyPrefix = "run"
@@ -23,7 +23,7 @@ struct BankRareAbortTests {
         func record(_ operation: BankOperation, _ result: BankResult) {
             judge.record(client: 0, user: 0, note: operation, completion: .answered(result), sent: 0, received: 0)
         }
-        let balances = [Int64](repeating: 1_000, count: 64)
+        let balances = [Int64](repeating: opening, count: 64)
         record(.open(first: 0, count: 64, balance: 1_000), .committed)
         record(.balances(first: 0, count: 64), .values(balances))
         record(.transfer(id: 1, from: 0, to: 1, amount: BankOperation.amountLimit), .aborted(.insufficientFunds))
@@ -74,6 +74,12 @@ struct BankRareAbortTests {
         #expect(try words(judge(period: 2, aborts: few)) == ["compensated correct", "no-overdraft unknown"])
         #expect(try words(judge(period: 2, hasFaults: true, aborts: few)) == ["compensated correct"])
         #expect(try words(judge(period: 2, isSaga: false, aborts: few)) == ["atomic correct", "no-overdraft correct"])
+    }
+
+    @Test("an untested abort is no pass if its payee may have spent the money", arguments: [Int64(9), 10])
+    func exposure(opening: Int64) throws {
+        let judge = try judge(period: 20, hasFaults: true, opening: opening) { _ in false }
+        #expect(words(judge) == ["compensated correct"] + (opening < 10 ? ["no-overdraft unknown"] : []))
     }
 
     @Test("some lures meet a rival on either side, and some relays wait for a slow abort")

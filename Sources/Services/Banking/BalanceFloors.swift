@@ -1,0 +1,50 @@
+import ProtocolKit
+import Verification
+
+/// Finds a payment that may have spent the money of a transfer that aborted.
+///
+/// An account has at least its opening balance and its confirmed income, less all that it may have paid so far. While
+/// that stays above zero, undoing a credit can't overdraw it.
+struct BalanceFloors: Sendable {
+    /// A saga may undo a transfer after its answer.
+    private static let undoing = UInt64.milliseconds(250)
+
+    private var floors: [Int64]
+    /// When each account may have held such money, since the last check.
+    private var windows: [Int: [(start: UInt64, end: UInt64)]] = [:]
+    private(set) var exposedAccount: Int?
+
+    init(opening: [Int64]) { floors = opening }
+
+    mutating func note(aborted transfer: TransferRecord) {
+        let window = (transfer.invokedNanoseconds, transfer.returnedNanoseconds &+ Self.undoing)
+        transfer.forEachChange { account, amount in
+            if amount > 0, exposedAccount == nil { windows[account, default: []].append(window) }
+        }
+    }
+
+    /// - Parameter transfers: all since the last check. No operation is in flight.
+    mutating func check(among transfers: ArraySlice<TransferRecord>) {
+        var changes: [Int: [(time: UInt64, amount: Int64, end: UInt64)]] = [:]
+        for transfer in transfers where transfer.outcome != .aborted && transfer.lastAccount < floors.count {
+            guard transfer.amount <= BankSource.largestAmount else { continue }
+            transfer.forEachChange { account, amount in
+                guard amount < 0 || transfer.outcome == .committed else { return }
+                guard windows[account] != nil else { return floors[account] &+= amount }
+                let time = amount < 0 ? transfer.invokedNanoseconds : transfer.returnedNanoseconds
+                changes[account, default: []].append((time, amount, transfer.returnedNanoseconds))
+            }
+        }
+        for (account, own) in changes.sorted(by: { $0.key < $1.key }) {
+            for change in own.sorted(by: { ($0.time, $0.amount) < ($1.time, $1.amount) }) {
+                floors[account] &+= change.amount
+                guard exposedAccount == nil, change.amount < 0, floors[account] < 0 else { continue }
+                let overlaps = windows[account, default: []].contains {
+                    $0.start <= change.end && change.time <= $0.end
+                }
+                if overlaps { exposedAccount = account }
+            }
+        }
+        windows = [:]
+    }
+}
