@@ -57,7 +57,7 @@ public struct BankJudge: HistoryJudge {
         (unread, foreignMoney) = options.keyPrefix == nil ? (0, 0) : (accounts, nil)
         let total = Int64(accounts) * BankSource.openingBalance
         halfDone = HalfDoneTransfers(total: total)
-        funds = FundsEvidence(opening: balances, promise: promise)
+        funds = FundsEvidence(opening: balances, promise: promise, isForeign: false)
         refusals = RefusalEvidence(opening: balances, promise: promise, salt: salt)
         isolation = IsolationEvidence(total: total)
         hasTransfers = [BankOperationKind.transfer, .local, .payout].contains { options.mix.kinds.contains($0.name) }
@@ -165,7 +165,7 @@ public struct BankJudge: HistoryJudge {
         guard unread == 0 else { return }
         let total = balances.reduce(0, &+)
         halfDone = HalfDoneTransfers(total: total)
-        funds = FundsEvidence(opening: balances, promise: promise)
+        funds = FundsEvidence(opening: balances, promise: promise, isForeign: true)
         refusals = RefusalEvidence(opening: balances, promise: promise, salt: salt)
         if let scope { refusals.secondTries.adopt(scope, shapes: shapes) }
         isolation = IsolationEvidence(total: total)

@@ -28,11 +28,13 @@ struct FundsEvidence: Sendable {
     var hasEndedTries = false
     var doubtOfRelays: String?
 
-    init(opening: [Int64], promise: TransactionPromise) {
+    /// - Parameter isForeign: whether the bank may take money back by force. Our own sagas wait for it.
+    init(opening: [Int64], promise: TransactionPromise, isForeign: Bool) {
         let compensates = promise.atomicity == .compensated
+        let undoubted: BalanceCeilings.AbortedMoney = isForeign ? .never : .untilAnswer
         ceilings = BalanceCeilings(opening: opening, abortedMoney: compensates ? .always : .never)
-        doubtingCeilings = compensates ? BalanceCeilings(opening: opening, abortedMoney: .untilAnswer) : nil
-        floors = compensates ? BalanceFloors(opening: opening) : nil
+        doubtingCeilings = compensates ? BalanceCeilings(opening: opening, abortedMoney: undoubted) : nil
+        floors = compensates && isForeign ? BalanceFloors(opening: opening) : nil
         total = opening.reduce(0) { $0 &+ max(0, $1) }
         debts = Dictionary(uniqueKeysWithValues: zip(0..., opening).filter { $0.1 < 0 })
     }

@@ -1,5 +1,6 @@
 import ProtocolKit
 import Testing
+import Verification
 import Workload
 
 @testable import Banking
@@ -46,5 +47,22 @@ struct BankCeilingTests {
         let found = try verdict(
             credit: .answered(.aborted(.lockConflict)), sent: 20, atomicity: isSaga ? .compensated : .atomic)
         #expect(found == (isSaga ? "unknown" : "violated"))
+    }
+
+    @Test("money that arrives before the abort's answer doesn't clear a foreign saga", arguments: [false, true])
+    func coveredBeforeAnswer(isForeign: Bool) {
+        func transfer(from: UInt32, _ outcome: TransferRecord.Outcome, _ span: Range<UInt64>) -> TransferRecord {
+            TransferRecord(
+                transaction: span.lowerBound, from: from, to: 1 - from, receivers: 1, amount: 5, outcome: outcome,
+                client: 0, invokedNanoseconds: span.lowerBound, returnedNanoseconds: span.upperBound)
+        }
+        let promise = TransactionPromise(atomicity: .compensated, isolation: .readUncommitted)
+        var funds = FundsEvidence(opening: [0, 100], promise: promise, isForeign: isForeign)
+        funds.check(among: [
+            transfer(from: 1, .aborted, 0..<9), transfer(from: 0, .committed, 1..<2),
+            transfer(from: 1, .committed, 7..<8),
+        ])
+        let found = funds.verdict(final: [0, 100], late: nil, trustsAnswers: true)
+        #expect(found?.verdict.word == (isForeign ? "unknown" : nil))
     }
 }
