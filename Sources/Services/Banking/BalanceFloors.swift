@@ -1,7 +1,7 @@
 import ProtocolKit
 import Verification
 
-/// Finds a payment that may have spent the money of a transfer that aborted.
+/// Finds the accounts that may have spent the money of a transfer that aborted.
 ///
 /// An account has at least its opening balance and its confirmed income, less all that it may have paid so far. While
 /// that stays above zero, undoing a credit can't overdraw it.
@@ -12,14 +12,14 @@ struct BalanceFloors: Sendable {
     private var floors: [Int64]
     /// When each account may have held such money, since the last check.
     private var windows: [Int: [(start: UInt64, end: UInt64)]] = [:]
-    private(set) var exposedAccount: Int?
+    private(set) var exposed: Set<UInt32> = []
 
     init(opening: [Int64]) { floors = opening }
 
     mutating func note(aborted transfer: TransferRecord) {
         let window = (transfer.invokedNanoseconds, transfer.returnedNanoseconds &+ Self.undoing)
         transfer.forEachChange { account, amount in
-            if amount > 0, exposedAccount == nil { windows[account, default: []].append(window) }
+            if amount > 0, !exposed.contains(UInt32(account)) { windows[account, default: []].append(window) }
         }
     }
 
@@ -35,14 +35,14 @@ struct BalanceFloors: Sendable {
                 changes[account, default: []].append((time, amount, transfer.returnedNanoseconds))
             }
         }
-        for (account, own) in changes.sorted(by: { $0.key < $1.key }) {
+        for (account, own) in changes {
             for change in own.sorted(by: { ($0.time, $0.amount) < ($1.time, $1.amount) }) {
                 floors[account] &+= change.amount
-                guard exposedAccount == nil, change.amount < 0, floors[account] < 0 else { continue }
+                guard change.amount < 0, floors[account] < 0, !exposed.contains(UInt32(account)) else { continue }
                 let overlaps = windows[account, default: []].contains {
                     $0.start <= change.end && change.time <= $0.end
                 }
-                if overlaps { exposedAccount = account }
+                if overlaps { exposed.insert(UInt32(account)) }
             }
         }
         windows = [:]

@@ -121,6 +121,9 @@ public struct BankJudge: HistoryJudge {
             for (offset, value) in values.enumerated() where Int(first) + offset < accounts {
                 final[Int(first) + offset] = value
             }
+            guard scope != nil, !final.contains(nil) else { return }
+            let exposed = funds.exposedAccounts(after: transfers.all.dropFirst(settledTransfers))
+            refusals.secondTries.lures.quota.targets.choose(exposed: exposed)
         case (.balances, .answered(.aborted(.parked))):
             others += 1
             isParked = true
@@ -295,8 +298,11 @@ public struct BankJudge: HistoryJudge {
         funds.check(among: atomic.transfers.dropFirst(settledTransfers))
         funds.creditsPayeesFirst = creditsPayeesFirst
         funds.hasUntestedAborts = scope != nil && refusals.secondTries.lures.quota.shortfall(under: promise) != nil
-        funds.hasEndedTries = finalFunds != nil && refusals.verdict == nil
-        funds.doubtOfRelays = refusals.secondTries.lures.quota.doubt(under: promise)
+        // If the tries ended early, the reason for that says more than a lack of relays.
+        if scope != nil, finalFunds != nil, refusals.verdict == nil {
+            refusals.secondTries.lures.quota.targets.choose(exposed: funds.exposedAccounts(after: []))
+            funds.doubtOfRelays = refusals.secondTries.doubtOfRelays(under: promise)
+        }
         let ofOverdrafts = funds.verdict(
             final: self.final, late: refusals.secondTries.overdraft, trustsAnswers: atomicVerdict.isCorrect)
         if isShared, atomicVerdict.isViolated {
@@ -374,7 +380,7 @@ extension BankJudge: DoubtingJudge {
         guard tries.wrongBalance(after: finalFunds) == nil, tries.falseRefusal(after: finalFunds) == nil else {
             return nil
         }
-        guard tries.doubt(after: finalFunds) == nil, tries.lures.quota.doubt(under: promise) == nil else { return nil }
+        guard tries.doubt(after: finalFunds) == nil, tries.doubtOfRelays(under: promise) == nil else { return nil }
         return tries.lures.quota.shortfall(under: promise).map { "no-overdraft, because \($0)" }
     }
 

@@ -44,12 +44,18 @@ struct DrainedAccounts: Sendable {
         }
     }
 
-    /// Whether a turn has races and relays. A suspect only shows that nothing is stuck.
+    /// Whether a turn has races. A suspect only shows that nothing is stuck.
     func isFull(_ turn: UInt32) -> Bool { pairs.contains(turn / 2) }
 
     func fullTurns(after funds: FinalFunds) -> [UInt32] { turns(of: pairs, after: funds) }
 
     func turns(after funds: FinalFunds) -> [UInt32] { turns(of: pairs.union(suspects.values.joined()), after: funds) }
+
+    /// The accounts for the ``Relays``: those of the full turns, and the pairs on both sides of each target.
+    func relayed(with targets: [UInt32], after funds: FinalFunds) -> Set<UInt32> {
+        let near = targets.flatMap { [$0 &- 1, $0, $0 + 1] }.filter { $0 < accounts }
+        return Set(turns(of: pairs.union(near.map { $0 / 2 }), after: funds).map(account(withTurn:)))
+    }
 
     private func turns(of pairs: Set<UInt32>, after funds: FinalFunds) -> [UInt32] {
         pairs.sorted().flatMap { pair -> [UInt32] in

@@ -20,12 +20,10 @@ struct FundsEvidence: Sendable {
     private var ceilings: BalanceCeilings
     /// A saga may credit the payee first, and wait until it can take that back. So these only raise a doubt.
     private var doubtingCeilings: BalanceCeilings?
-    /// These stand in for the relays if those haven't tested a saga's aborts.
+    /// These say where the relays must test a saga's aborts.
     private var floors: BalanceFloors?
     var creditsPayeesFirst = false
     var hasUntestedAborts = false
-    /// If not, the reason for that says more than a lack of relays.
-    var hasEndedTries = false
     var doubtOfRelays: String?
 
     /// - Parameter isForeign: whether the bank may take money back by force. Our own sagas wait for it.
@@ -57,6 +55,13 @@ struct FundsEvidence: Sendable {
         floors?.check(among: transfers)
     }
 
+    /// - Parameter transfers: all since the last check.
+    func exposedAccounts(after transfers: @autoclosure () -> ArraySlice<TransferRecord>) -> Set<UInt32> {
+        guard var floors else { return [] }
+        floors.check(among: transfers())
+        return floors.exposed
+    }
+
     /// The verdict on `no-overdraft`; nil if the run hasn't tested it.
     ///
     /// - Parameters:
@@ -83,12 +88,8 @@ struct FundsEvidence: Sendable {
                 reason: "payees get money before the payer's funds are checked, so taking it back may overdraw them")
         } else if let account = debts.keys.min() {
             verdict = .unknown(reason: "account \(account) was below zero before the load")
-        } else if hasEndedTries, refused > 0, let doubtOfRelays {
+        } else if let doubtOfRelays {
             verdict = .unknown(reason: doubtOfRelays)
-        } else if hasUntestedAborts, hasEndedTries, let account = floors?.exposedAccount {
-            verdict = .unknown(
-                reason: "account \(account) was nearly empty, and may have spent the money of a transfer that aborted; "
-                    + "with a larger --key-count, fewer accounts run empty")
         } else if refused > 0, hasCommitted, !hasUntestedAborts {
             verdict = .correct
         } else {

@@ -20,10 +20,10 @@ struct Refunds: Sendable {
         guard transfer.outcome != .aborted else { return }
         let isCommitted = transfer.outcome == .committed
         let isKept = purpose == .repetition
-        for payee in transfer.to..<transfer.to + UInt32(transfer.receivers) {
-            let pair = Pair(lower: min(transfer.from, payee), upper: max(transfer.from, payee))
+        for (payer, payee) in Self.hops(of: transfer, for: purpose) {
+            let pair = Pair(lower: min(payer, payee), upper: max(payer, payee))
             if isCommitted, isKept || !pair.areNeighbours {
-                otherChanges[transfer.from, default: 0] -= transfer.amount
+                otherChanges[payer, default: 0] -= transfer.amount
                 otherChanges[payee, default: 0] += transfer.amount
             }
             guard !isKept else { continue }
@@ -34,6 +34,16 @@ struct Refunds: Sendable {
                 debts[pair, default: 0] += payee == pair.lower ? transfer.amount : -transfer.amount
             }
         }
+    }
+
+    /// The ``Relays`` count as payments from neighbour to neighbour, which can be paid back even without an answer.
+    private static func hops(of transfer: TransferRecord, for purpose: SecondTry.Purpose) -> [(UInt32, UInt32)] {
+        guard purpose == .lure || purpose == .relay else {
+            return (transfer.to..<transfer.to + UInt32(transfer.receivers)).map { (transfer.from, $0) }
+        }
+        let isUpwards = transfer.from < transfer.to
+        return isUpwards
+            ? (transfer.from..<transfer.to).map { ($0, $0 + 1) } : (transfer.to..<transfer.from).map { ($0 + 1, $0) }
     }
 
     /// The refunds that their payers can afford now. Two of them may share an account.

@@ -10,7 +10,7 @@ struct RelayQuota: Sendable {
     private static let ampleAborts = 30
     /// These count the passes that were answered. A slow bank needs only the fewest.
     private static let fewestPasses = 6
-    private static let usualPasses = 128
+    static let usualPasses = 128
     private static let mostPasses = 750
     /// The next two are at most the load's transfers. A client's retries can hide aborts, so all banks get the first.
     private static let fewestLures = 1_000
@@ -35,6 +35,7 @@ struct RelayQuota: Sendable {
     /// Whether there is no time to wait for rare aborts.
     var isHurried = false
     var hasFaults = false
+    var targets = RelayTargets()
     private var load = Tally()
     private var lures = Tally()
     private var answeredWaves: Set<Int> = []
@@ -55,7 +56,9 @@ struct RelayQuota: Sendable {
 
     /// Takes a transfer of the load.
     mutating func note(_ transfer: TransferRecord, abortedFor reason: AbortReason?) {
-        if transfer.amount <= BankSource.largestAmount { load.add(transfer, abortedFor: reason) }
+        guard transfer.amount <= BankSource.largestAmount else { return }
+        load.add(transfer, abortedFor: reason)
+        if transfer.outcome == .aborted, reason != .insufficientFunds { targets.note(aborted: transfer) }
     }
 
     mutating func record(lure: TransferRecord, abortedFor reason: AbortReason?) {
@@ -71,6 +74,7 @@ struct RelayQuota: Sendable {
             span.start = min(span.start, lure.invokedNanoseconds)
             span.end = max(span.end, lure.returnedNanoseconds)
         }
+        targets.record(lure: lure)
         // The first pass only measures the latency.
         if passes > 1 { lures.add(lure, abortedFor: reason) }
     }
@@ -88,7 +92,7 @@ struct RelayQuota: Sendable {
         guard passes < Self.mostPasses, lures.transfers < Self.mostLures else { return false }
         guard elapsed < (isHurried ? Self.usualTime : Self.longestTime) else { return false }
         if hasAborts, lures.transfers < min(load.transfers, Self.luresAfterAborts) { return true }
-        return !untestedCauses.allSatisfy(isOutOfReach)
+        return !untestedCauses.allSatisfy(isOutOfReach) || !targets.unreached.isEmpty
     }
 
     private var untestedCauses: [AbortReason?] {
@@ -102,17 +106,29 @@ struct RelayQuota: Sendable {
 
     /// Says what the relays haven't tested; nil if nothing is left.
     ///
-    /// In an atomic bank, the ``BalanceCeilings`` cover those out of reach. They allow a saga's payee to spend early.
+    /// In an atomic bank, the ``BalanceCeilings`` cover those out of reach.
     func shortfall(under promise: TransactionPromise) -> String? {
         let causes = untestedCauses.filter { promise.atomicity == .compensated || !isOutOfReach($0) }
         guard causes.isEmpty else { return "the check after the load met too few aborts \(counts(of: causes))" }
         return hasMinimum ? nil : "the check after the load found too few neighbouring accounts to use"
     }
 
-    /// A saga that often aborts under load alone may have overdrawn accounts unseen.
-    func doubt(under promise: TransactionPromise) -> String? {
+    /// Says why a saga may have overdrawn an account unseen: it often aborts under load alone, or the relays haven't
+    /// tested an abort whose payee needed the money.
+    ///
+    /// - Parameter namesLackOfFunds: if not, the load's aborts include its refusals, which no lure meets.
+    func doubt(under promise: TransactionPromise, namesLackOfFunds: Bool) -> String? {
+        guard promise.atomicity == .compensated else { return nil }
+        if namesLackOfFunds, let doubtOfCauses { return doubtOfCauses }
+        let untested = shortfall(under: promise) == nil ? targets.unreached : targets.exposed
+        guard let account = untested.min() else { return nil }
+        return "account \(account) was nearly empty, and may have spent the money of a transfer that aborted; "
+            + "with a larger --key-count, fewer accounts run empty"
+    }
+
+    private var doubtOfCauses: String? {
         let causes = untestedCauses.filter(isOutOfReach)
-        guard promise.atomicity == .compensated, !hasFaults, !causes.isEmpty else { return nil }
+        guard !hasFaults, !causes.isEmpty else { return nil }
         return "undoing a transfer may overdraw its payee, and the check after the load met too few aborts to tell "
             + "\(counts(of: causes)); try fewer --clients or a larger --key-count"
     }

@@ -1,17 +1,22 @@
+import ProtocolKit
+import Workload
+
 /// Plans one pass in which accounts ask to spend money that is still on its way to them; see ``Lures``.
 ///
-/// One account of each pair is poor. It gets a lure from the next pair, and asks to pay its partner 1 more than it has.
-/// An abort may depend on the amount or on the participant. So lures have the load's amounts, and the partners change
-/// roles, which also sends the money back.
+/// One account of each pair is poor. It gets a lure from one neighbour, and asks to pay the other 1 more than it has.
+/// An abort may depend on the amount or on an account. So lures have the load's amounts and come from both sides, and
+/// the partners change roles.
 struct Relays {
     private static let passesOfRole = 16
     private static let passesOfFirstRole = 3
-    /// Partners keep their roles if a change would take more transfers.
-    private static let mostPieces: Int64 = 40
+    /// If a change of roles takes more transfers, it waits until the quota has its minimum.
+    private static let mostEarlyPieces = 100
+    /// An account at an odd distance is rich, and one at a large prime distance is mostly at another participant.
+    private static let distances: [UInt32] = [1, 7, 5, 3, 2]
 
     let funds: FinalFunds
     let ledger: LateLedger
-    /// The accounts that may take part.
+    /// The accounts that may take part, in whole pairs.
     let accounts: Set<UInt32>
     let largestAmount: Int64
     let quota: RelayQuota
@@ -21,21 +26,29 @@ struct Relays {
 
     var tries: [SecondTry] {
         let side = poorSide
-        let poor = accounts.filter { $0 % 2 == side && accounts.contains($0 ^ 1) }.sorted()
+        let poor = accounts.filter { $0 % 2 == side && counterpart(of: $0) != nil }.sorted()
         let shifts = poor.compactMap(shift(from:))
-        let free = accounts.subtracting(shifts.flatMap { $0.accounts })
-        let ready = poor.filter { free.contains($0) && free.contains(neighbour(of: $0)) && balance(payer(of: $0)) > 0 }
-        // Every second one rests, so that no two relays meet.
-        let first = ready.count > 1 ? quota.passes % 2 : 0
-        return stride(from: first, to: ready.count, by: 2).flatMap { lureAndRelay(by: ready[$0]) } + shifts
+        // Otherwise a role could end before a rich account has become poor.
+        guard shifts.allSatisfy({ balance($0.from) <= 3 * largestAmount }) else { return shifts }
+        var busy = Set(shifts.flatMap { $0.accounts })
+        var tries: [SecondTry] = []
+        for account in quota.targets.ordered(poor) {
+            let own = lureAndRelay(by: account)
+            let used = own.flatMap { $0.accounts }
+            guard busy.isDisjoint(with: used) else { continue }
+            busy.formUnion(used)
+            tries += own
+        }
+        return tries + shifts
     }
 
     /// The drains leave the odd accounts poor.
     private var poorSide: UInt32 {
-        let canChange = accounts.allSatisfy { funds.balances[Int($0)] / largestAmount < Self.mostPieces / 2 }
-        guard canChange, funds.balances.count > 3 else { return 1 }
-        let changes = (quota.passes + Self.passesOfRole - Self.passesOfFirstRole) / Self.passesOfRole
-        return UInt32(1 - changes % 2)
+        let sums = accounts.map { funds.balances[Int($0)] &+ funds.balances[Int(partner(of: $0))] }
+        let pieces = Int((sums.max() ?? 0) / largestAmount)
+        let first = pieces > Self.mostEarlyPieces ? RelayQuota.usualPasses : Self.passesOfFirstRole
+        guard quota.passes >= first else { return 1 }
+        return UInt32((quota.passes - first) / max(Self.passesOfRole, pieces) % 2)
     }
 
     private func balance(_ account: UInt32) -> Int64 { ledger.balance(of: account, after: funds) }
@@ -44,44 +57,57 @@ struct Relays {
         SecondTry.Key(purpose, Self.firstNumber(accounts: funds.balances.count) + account)
     }
 
-    /// The other neighbour, because opposite transfers deadlock a bank that locks the payer first.
-    private func neighbour(of account: UInt32) -> UInt32 {
-        funds.balances.count > 2 ? 2 * account &- (account ^ 1) : account ^ 1
+    /// With an odd number of accounts, the last but one has two partners.
+    private func partner(of account: UInt32) -> UInt32 {
+        account ^ 1 < funds.balances.count ? account ^ 1 : account - 1
     }
 
-    /// If the neighbour has run out of money, it changes places with the partner.
-    private func payer(of account: UInt32) -> UInt32 {
-        let neighbour = neighbour(of: account)
-        return balance(neighbour) < min(BankSource.largestAmount, balance(account ^ 1)) ? account ^ 1 : neighbour
+    /// The other neighbour, or at an edge an account beyond the partner.
+    ///
+    /// The partner can't be both payer and payee, because opposite transfers deadlock a bank that locks the payer first.
+    private func counterpart(of account: UInt32) -> UInt32? {
+        let partner = partner(of: account)
+        guard accounts.contains(partner) else { return nil }
+        guard funds.balances.count > 2 else { return partner }
+        let candidates = Self.distances.flatMap { [account + $0, account &- $0] }
+        // The refunds go through the accounts in between.
+        return candidates.first { other in
+            other != partner && accounts.contains(other)
+                && (min(account, other)...max(account, other)).allSatisfy(accounts.contains)
+        }
     }
 
     /// Nil if the account is poor enough.
     private func shift(from account: UInt32) -> SecondTry? {
         let money = balance(account)
-        guard money > balance(account ^ 1) || money + 2 > largestAmount else { return nil }
-        return SecondTry(key: key(.funding, account), from: account, to: account ^ 1, amount: min(money, largestAmount))
+        let partner = partner(of: account)
+        guard money > balance(partner) || money + 2 > largestAmount else { return nil }
+        return SecondTry(key: key(.funding, account), from: account, to: partner, amount: min(money, largestAmount))
     }
 
     private func lureAndRelay(by account: UInt32) -> [SecondTry] {
-        let payer = payer(of: account)
-        let payee = payer == account ^ 1 ? neighbour(of: account) : account ^ 1
-        let spread = 1 + (61 * Int64(account) + 37 * Int64(quota.passes)) % BankSource.largestAmount
-        let amount = min(quota.passes % 7 == 0 ? 1 : spread, balance(payer))
-        var lure = SecondTry(key: key(.lure, account), from: payer, to: account, amount: amount)
-        guard var rival = rival(of: lure, payee: payee) else {
-            return [lure, relay(by: account, to: payee, beyond: 0)]
+        guard var payee = counterpart(of: account) else { return [] }
+        var payer = partner(of: account)
+        var random = SeededGenerator(seed: UInt64(quota.passes)).split(UInt64(account))
+        if random.chance(0.5) { swap(&payer, &payee) }
+        if balance(payer) < min(BankSource.largestAmount, balance(payee)) { swap(&payer, &payee) }
+        guard balance(payer) > 0 else { return [] }
+        let wanted = random.below(7) == 0 ? 1 : 1 + Int64(random.below(Int(BankSource.largestAmount)))
+        var lure = SecondTry(key: key(.lure, account), from: payer, to: account, amount: min(wanted, balance(payer)))
+        guard var rival = rival(of: lure, payee: payee, &random) else {
+            return [lure, relay(by: account, to: payee, beyond: 0, &random)]
         }
         // A conflict may abort the first transfer or the second.
         let gap = quota.meanLatency / 8
-        if quota.passes / 6 % 3 == 2 { rival.delayNanoseconds = gap } else { lure.delayNanoseconds = gap }
-        return [rival, lure, relay(by: account, to: payee, beyond: rival.to == account ? 1 : 0)]
+        if random.below(3) == 0 { rival.delayNanoseconds = gap } else { lure.delayNanoseconds = gap }
+        return [rival, lure, relay(by: account, to: payee, beyond: rival.to == account ? 1 : 0, &random)]
     }
 
-    /// A transfer of 1 that conflicts with the lure. In turn there is none, one by its payer, and one by its payee.
-    private func rival(of lure: SecondTry, payee: UInt32) -> SecondTry? {
+    /// A transfer of 1 that conflicts with the lure. There is none, one by its payer, or one by its payee.
+    private func rival(of lure: SecondTry, payee: UInt32, _ random: inout SeededGenerator) -> SecondTry? {
         guard quota.hasAborts, lure.amount > 1 else { return nil }
         let key = key(.relay, UInt32(funds.balances.count) + lure.to)
-        switch (Int(lure.to / 4) + quota.passes / 2) % 3 {
+        switch random.below(3) {
         case 1 where balance(lure.from) > lure.amount:
             return SecondTry(key: key, from: lure.from, to: lure.to, amount: 1)
         case 2 where balance(lure.to) > 0: return SecondTry(key: key, from: lure.to, to: payee, amount: 1)
@@ -90,12 +116,13 @@ struct Relays {
     }
 
     /// The credit may come at any step of a lure. So relays are spread over its latency, and a quarter more for undoing.
-    private func relay(by account: UInt32, to payee: UInt32, beyond income: Int64) -> SecondTry {
+    private func relay(
+        by account: UInt32, to payee: UInt32, beyond income: Int64, _ random: inout SeededGenerator
+    ) -> SecondTry {
         var relay = SecondTry(
             key: key(.relay, account), from: account, to: payee, amount: balance(account) + income + 1)
-        let sixteenths = (7 * UInt64(account / 2) + 3 * UInt64(quota.passes / 2)) % 20
         let latency = quota.passes / 4 % 2 == 1 ? quota.latencyOfSlowAborts : quota.meanLatency
-        relay.delayNanoseconds = latency * sixteenths / 16
+        relay.delayNanoseconds = latency * random.below(20) / 16
         return relay
     }
 }

@@ -163,7 +163,7 @@ struct SecondTries: Sendable {
 
     private func dueRelays(after funds: FinalFunds) -> [SecondTry] {
         guard lures.areWanted, lures.quota.wantsMore else { return [] }
-        let accounts = Set(drains.chosen.fullTurns(after: funds).map(drains.chosen.account(withTurn:)))
+        let accounts = drains.chosen.relayed(with: lures.quota.targets.suspects, after: funds)
         let relays = Relays(
             funds: funds, ledger: ledgerBeforeRefunds ?? ledger, accounts: accounts,
             largestAmount: drains.piece.largest,
@@ -350,6 +350,10 @@ struct SecondTries: Sendable {
             ? "was neither done nor refused for a lack of funds"
             : "didn't go through, although the balance covered it"
         return "after the load, \(payment) \(lack): the last of \(own.count) attempts \(Self.fate(of: last))"
+    }
+
+    func doubtOfRelays(under promise: TransactionPromise) -> String? {
+        lures.quota.doubt(under: promise, namesLackOfFunds: drains.namesLackOfFunds)
     }
 
     private func lackOfRelays(after funds: FinalFunds) -> String? {

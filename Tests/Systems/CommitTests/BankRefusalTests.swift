@@ -45,7 +45,7 @@ struct BankRefusalTests {
             var amounts: [Int64] = []
             judge.answerSecondTries(from: balances) { payment, balances in
                 if payment.purpose == .race { return .answered(.aborted(.lockConflict)) }
-                if payment.isRefund || payment.purpose == .lure { return payment.settle(in: &balances) }
+                if [.refund, .lure, .funding].contains(payment.purpose) { return payment.settle(in: &balances) }
                 guard payment.from == 0, payment.amount <= balances[0] else { return payment.settle(in: &balances) }
                 let end = bank(amounts.count, balances[0] - payment.amount)
                 amounts.append(payment.amount)
