@@ -376,12 +376,9 @@ extension BankJudge: DoubtingJudge {
 
     package var warningOfUntested: String? {
         let tries = refusals.secondTries
-        guard tries.haveBegun, !creditsPayeesFirst, !tries.ledger.hasOverdraft, let finalFunds else { return nil }
-        guard tries.wrongBalance(after: finalFunds) == nil, tries.falseRefusal(after: finalFunds) == nil else {
-            return nil
-        }
-        guard tries.doubt(after: finalFunds) == nil, tries.doubtOfRelays(under: promise) == nil else { return nil }
-        return tries.lures.quota.shortfall(under: promise).map { "no-overdraft, because \($0)" }
+        guard tries.haveBegun else { return nil }
+        let reason = funds.lackOfRefusals ?? tries.lures.quota.shortfall(under: promise)
+        return reason.map { "no-overdraft, because \($0)" }
     }
 
     package var warningOfLateTries: String? {

@@ -10,6 +10,7 @@ struct FundsEvidence: Sendable {
     private let total: Int64
     /// The transfers of the kind `overdraft` that were refused for lack of funds.
     private var refused = 0
+    private var hasOverdrafts = false
     /// Whether any transfer has committed. A bank that refuses all transfers shows no check of funds.
     private var hasCommitted = false
     /// The committed transfers of more money than the bank has, and the first of them.
@@ -42,6 +43,7 @@ struct FundsEvidence: Sendable {
         let lacksFunds = if case .answered(.aborted(.insufficientFunds)) = completion { true } else { false }
         if transfer.outcome == .aborted, !lacksFunds { floors?.note(aborted: transfer) }
         guard transfer.amount > BankSource.largestAmount else { return }
+        hasOverdrafts = true
         if lacksFunds { refused += 1 }
         guard transfer.outcome == .committed, transfer.amount > total else { return }
         paid += 1
@@ -60,6 +62,12 @@ struct FundsEvidence: Sendable {
         guard var floors else { return [] }
         floors.check(among: transfers())
         return floors.exposed
+    }
+
+    /// Says why the load shows no check of funds; nil if it does.
+    var lackOfRefusals: String? {
+        guard hasOverdrafts else { return "the load had no overdraft; add overdraft to --mix, or run longer" }
+        return refused > 0 ? nil : "no overdraft of the load was refused for a lack of funds (an adapter's error 22)"
     }
 
     /// The verdict on `no-overdraft`; nil if the run hasn't tested it.

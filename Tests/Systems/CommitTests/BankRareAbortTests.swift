@@ -12,7 +12,7 @@ struct BankRareAbortTests {
     /// The time limit leaves about 400 lures, and the minimum is about 100.
     private func judge(
         period: Int, credit: Int64 = 0, isHurried: Bool = false, isSaga: Bool = true, hasFaults: Bool = false,
-        opening: Int64 = 1_000, aborts: ((AskedPayment) -> Bool)? = nil
+        opening: Int64 = 1_000, refusal: AbortReason = .insufficientFunds, aborts: ((AskedPayment) -> Bool)? = nil
     ) throws -> BankJudge {
         var options = WorkloadOptions(mix: try OperationMix(parsing: "transfer"), keyCount: 64)
         options.keyPrefix = "run"
@@ -26,7 +26,7 @@ struct BankRareAbortTests {
         let balances = [Int64](repeating: opening, count: 64)
         record(.open(first: 0, count: 64, balance: 1_000), .committed)
         record(.balances(first: 0, count: 64), .values(balances))
-        record(.transfer(id: 1, from: 0, to: 1, amount: BankOperation.amountLimit), .aborted(.insufficientFunds))
+        record(.transfer(id: 1, from: 0, to: 1, amount: BankOperation.amountLimit), .aborted(refusal))
         record(.transfer(id: 2, from: 0, to: 1, amount: 1), .aborted(.lockConflict))
         for number in 0..<UInt32(period) {
             record(.transfer(id: UInt64(3 + number), from: number % 2, to: 1 - number % 2, amount: 1), .committed)
@@ -51,7 +51,6 @@ struct BankRareAbortTests {
     func rare() throws {
         let judge = try judge(period: 300, credit: 1)
         #expect(words(judge).contains("no-overdraft violated"))
-        #expect(judge.warningOfUntested == nil)
     }
 
     @Test("aborts of some amounts or at one participant are reached", arguments: 0..<4, [1...10, 70...100])
@@ -66,6 +65,13 @@ struct BankRareAbortTests {
         let judge = try judge(period: 30)
         #expect(words(judge) == ["compensated correct", "no-overdraft correct"])
         #expect(judge.warningOfUntested == nil)
+    }
+
+    @Test("a bank that gives no reason for refusing an overdraft is told what isn't confirmed")
+    func unnamed() throws {
+        let judge = try judge(period: 30, refusal: .lockConflict)
+        #expect(words(judge) == ["compensated correct"])
+        #expect(judge.warningOfUntested?.contains("error 22") == true)
     }
 
     @Test("a saga's aborts that need the load are no pass, even if a few others come")

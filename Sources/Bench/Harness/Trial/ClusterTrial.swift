@@ -283,6 +283,7 @@ extension ClusterTrial {
         seen.isInterrupted = environment.interruption.isRequested
         if !seen.isInterrupted { seen.notes += status.unmetSettings(of: load.plan) }
         judge()
+        if let untested = status.warningOfUntested { seen.note(untested: untested) }
         observeServers(reports)
         seen.hasNodeData = deployment.abilities.memberFiles.contains { !AtomicFile.names(in: $0.data).isEmpty }
         seen.evidence = keeper?.evidence(of: seen, under: load)
@@ -300,7 +301,6 @@ extension ClusterTrial {
             seen.notes.append(warning)
             environment.interruption.warn(warning)
         }
-        if let untested = status.warningOfUntested { seen.notes.append(TrialRecord.warning(ofUntested: untested)) }
         seen.measured.serverErrors = status.serverErrors.isEmpty ? nil : status.serverErrors
         seen.load?.finalReads = status.lacksFinalState ? .unanswered : status.hasFinalReads ? .answered : .absent
         seen.load?.hasLoneWriter = status.hasLoneWriter

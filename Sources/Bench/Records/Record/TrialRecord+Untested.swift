@@ -1,13 +1,20 @@
 extension TrialRecord {
-    private static let untestedPrefix = "the verdict leaves out "
+    fileprivate static let untestedPrefix = "the verdict leaves out "
 
-    /// - Parameter property: its name, a comma, and the reason.
-    package static func warning(ofUntested property: String) -> String { untestedPrefix + property }
-
-    /// The name in that warning; nil if the record has none.
+    /// The property that a warning calls untested; nil if there is none.
     package var untestedProperty: String? {
         let warning = warnings.first { $0.hasPrefix(Self.untestedPrefix) }
         return warning.map { String($0.dropFirst(Self.untestedPrefix.count).prefix { $0 != "," }) }
+    }
+}
+
+extension Observations {
+    /// Warns that a pass leaves a property out. Any other verdict gives its own reason.
+    ///
+    /// - Parameter property: its name, a comma, and the reason.
+    package mutating func note(untested property: String) {
+        guard history?.verdicts.allSatisfy({ $0.verdict.isCorrect }) == true else { return }
+        notes.append(TrialRecord.untestedPrefix + property)
     }
 }
 

@@ -67,7 +67,11 @@ struct AssessmentTests {
     func untested() throws {
         var seen = try ObservedTrial.observations()
         let whole = seen.assessed
-        seen.notes.append(TrialRecord.warning(ofUntested: "no-overdraft, because nothing aborted"))
+        var doubted = seen
+        doubted.history?.verdicts[0].verdict = .unknown(reason: "an account was nearly empty")
+        doubted.note(untested: "no-overdraft, because nothing aborted")
+        #expect(doubted.assessed.untestedProperty == nil)
+        seen.note(untested: "no-overdraft, because nothing aborted")
         #expect([whole].notesOnUntested.isEmpty)
         #expect([seen.assessed].notesOnUntested == ["Not confirmed: no-overdraft."])
         let three = [seen.assessed, whole, seen.assessed]
