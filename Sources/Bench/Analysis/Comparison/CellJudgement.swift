@@ -175,14 +175,15 @@ enum CellWords {
 }
 
 extension ComparisonOutcome {
+    /// - Parameter violations: one for each side that has any.
     init(
         a: String, b: String, isPaired: Bool, options: ComparisonOptions, cells: [CellComparison], notes: [String],
-        isViolated: Bool
+        violations: [String]
     ) {
-        let verdict = Self.verdict(of: cells, isViolated: isViolated)
+        let verdict = Self.verdict(of: cells, isViolated: !violations.isEmpty)
         self.init(
             a: a, b: b, isPaired: isPaired, margin: options.margin, level: options.level, cells: cells, notes: notes,
-            verdict: verdict, sentence: Self.sentence(verdict, cells, margin: options.margin))
+            verdict: verdict, sentence: Self.sentence(verdict, cells, violations, margin: options.margin))
     }
 
     private static func verdict(of cells: [CellComparison], isViolated: Bool) -> ComparisonVerdict {
@@ -200,7 +201,7 @@ extension ComparisonOutcome {
     }
 
     private static func sentence(
-        _ verdict: ComparisonVerdict, _ cells: [CellComparison], margin: Double
+        _ verdict: ComparisonVerdict, _ cells: [CellComparison], _ violations: [String], margin: Double
     ) -> String {
         let shifts = cells.flatMap(\.shifts)
         func count(_ wanted: ChangeVerdict) -> String {
@@ -211,7 +212,7 @@ extension ComparisonOutcome {
         let worst = shifts.compactMap(\.worstCase).max() ?? 0
         let rest = worst > 0 ? "worse by more than \(ShiftWords.percent(worst))" : "worse"
         switch verdict {
-        case .violated: return "violated: a trial broke its system's guarantees, so timings don't matter"
+        case .violated: return "violated: " + violations.joined(separator: "; ")
         case .inconclusive: return "inconclusive: \(count(.inconclusive)) undecided; this is not a pass"
         case .regressed where cells.contains { $0.errors != nil }: return "regressed: more operations fail in B"
         case .regressed: return "regressed: \(count(.regressed)) worse in B \(beyond)"

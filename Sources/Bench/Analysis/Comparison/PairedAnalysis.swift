@@ -31,7 +31,14 @@ struct PairedAnalysis {
             a: labels[.a] ?? "A", b: labels[.b] ?? "B", isPaired: true, options: options, cells: family.judged(),
             notes: Self.notes(records, cells.reduce(0) { $0 + $1.soundness.sharedDisturbances }, options)
                 + Self.versions(records) + cells.notesOnErrors + records.notesOnUntested,
-            isViolated: records.contains { $0.verdict.isViolated })
+            violations: violations)
+    }
+
+    /// The control is A again.
+    private var violations: [String] {
+        let ofA = records.filter { $0.plan.pairing?.arm != .b }.firstViolation(of: "A")
+        let ofB = records.filter { $0.plan.pairing?.arm == .b }.firstViolation(of: "B")
+        return [ofA, ofB].compactMap(\.self)
     }
 
     /// Names the version of each side that is a real system.

@@ -11,6 +11,8 @@ struct TrialMark {
     var reasons: [Validity.Reason]
     /// Whether the trial took turns with the others in its block.
     var isInTurns: Bool
+    /// Why the verdict is unknown.
+    var doubt: String?
 }
 
 extension TrialMark {
@@ -18,7 +20,19 @@ extension TrialMark {
         self.init(
             number: record.plan.number, isViolated: record.verdict.isViolated, isCorrect: record.verdict.isCorrect,
             isJudged: record.plan.isJudged, reasons: record.validity.refusals,
-            isInTurns: record.plan.pairing?.turns != nil)
+            isInTurns: record.plan.pairing?.turns != nil, doubt: record.verdict.reason)
+    }
+}
+
+extension [TrialRecord] {
+    /// Says what a side did wrong first; nil if nothing.
+    func firstViolation(of side: String) -> String? {
+        for record in self {
+            guard let example = record.verdict.counterexample else { continue }
+            return
+                "\(side) broke a promise in trial \(record.plan.number) (\(example.symptom?.words ?? example.summary))"
+        }
+        return nil
     }
 }
 
@@ -61,8 +75,10 @@ struct TrialSoundness {
                     + "\(first.number)")
         }
         let unknown = marks.filter { !$0.isViolated && !$0.isCorrect }
-        if !unknown.isEmpty {
-            let words = "the correctness of \(Self.count(unknown.count, of: marks.count)) of \(side) is unknown"
+        if let first = unknown.first {
+            let words =
+                "the correctness of \(Self.count(unknown.count, of: marks.count)) of \(side) is unknown"
+                + (first.doubt.map { " (\($0))" } ?? "")
             if unknown.contains(where: \.isJudged) { problems.append(words) } else { doubts.append(words) }
         }
         if !violated.isEmpty || unknown.contains(where: \.isJudged) { isHopeless = true }

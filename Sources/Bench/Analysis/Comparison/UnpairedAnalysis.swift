@@ -41,13 +41,14 @@ struct UnpairedAnalysis {
         let costs =
             options.metrics.isEmpty
             ? FamilyJudgement(options: options, isPaired: false, cells: audits.cells).judged() : []
+        let violations = [pairs.flatMap(\.0).firstViolation(of: "A"), pairs.flatMap(\.1).firstViolation(of: "B")]
         result = ComparisonOutcome(
             a: a.path, b: b.path, isPaired: false, options: options,
             cells: FamilyJudgement(options: options, isPaired: false, cells: cells).judged() + costs,
             notes: hosts.notes + audits.notes + cells.notesOnErrors + [
                 "times of two runs prove little, since a machine changes from hour to hour; compare in turns to be sure"
             ],
-            isViolated: pairs.contains { ($0 + $1).contains { $0.verdict.isViolated } })
+            violations: violations.compactMap(\.self))
     }
 
     /// Host facts on which times depend.

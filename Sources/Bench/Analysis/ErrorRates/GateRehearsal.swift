@@ -121,7 +121,7 @@ extension Comparison {
         let last = early.first(where: \.isDecided) ?? whole
         return ComparisonOutcome(
             a: "A", b: "B", isPaired: true, options: options, cells: last.judged(), notes: [],
-            isViolated: last.cells[0].soundness.isViolated)
+            violations: last.cells[0].soundness.isViolated ? ["a trial of the pool broke a promise"] : [])
     }
 
     private static func family(

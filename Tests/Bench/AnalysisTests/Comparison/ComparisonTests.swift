@@ -192,12 +192,22 @@ struct ComparisonTests {
             JudgedProperty(
                 property: "linearizable", verdict: .violated(Counterexample(summary: "stale", events: [])), basis: "x")
         ]
-        #expect(Comparison.paired(records + [first], options: try looking(at: "throughput")).verdict == .violated)
+        let early = Comparison.paired(records + [first], options: try looking(at: "throughput"))
+        #expect(early.verdict == .violated)
+        #expect(early.sentence == "violated: B broke a promise in trial \(first.plan.number) (stale)")
         records[7].verdicts = first.verdicts
         let result = Comparison.paired(records, options: try looking(at: "throughput"))
         #expect(result.verdict == .violated)
         #expect(result.cells[0].problems.first?.contains("1 of 12 trials of B violated") == true)
         #expect(result.cells[0].shifts[0].verdict == .inconclusive)
+    }
+
+    @Test("a comparison says why a side's correctness is unknown")
+    func unproved() throws {
+        var records = try InventedTrials.blocks(12)
+        records[7].verdicts = [JudgedProperty(property: "atomic", verdict: .unknown(reason: "no read"), basis: "x")]
+        let result = Comparison.paired(records, options: try looking(at: "throughput"))
+        #expect(result.cells[0].problems == ["the correctness of 1 of 12 trials of B is unknown (no read)"])
     }
 
     @Test("a comparison of locks has the longest wait of each side")
