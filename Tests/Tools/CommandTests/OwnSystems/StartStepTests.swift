@@ -22,6 +22,15 @@ struct StartStepTests {
         #expect(run.records.map(\.verdict) == [.correct], "\(run.result.testDescription)")
     }
 
+    @Test("an adapter starts before there is a leader, and again if it needs one", arguments: [false, true])
+    func earlyAdapter(needsLeader: Bool) async throws {
+        let wait = needsLeader ? "test -e elected || exit 1; " : ""
+        let file = OwnSystem(client: .adapter).text.replacing("adapter: ", with: "adapter: touch asked; \(wait)")
+        let leader = "leader: test -e asked && touch elected && echo 0\n"
+        let run = try await OwnSystem.run(file + leader, "--duration 300ms --warm-up 0s --timeout 10s")
+        #expect(run.records.map(\.verdict) == [.correct], "\(run.result.testDescription)")
+    }
+
     @Test(
         "a step that fails or hangs is named, and leaves nothing",
         arguments: [
