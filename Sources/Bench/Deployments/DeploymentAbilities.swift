@@ -29,9 +29,8 @@ public struct DeploymentAbilities {
     package var dataFolder: String?
     /// The files of each member; empty unless the trial has started them on this host.
     package var memberFiles: [MemberFiles] = []
-    /// Prepares members for a `power-off`: they run for a moment in which nothing becomes durable. The closure is called
-    /// several times then, and puts the promise at stake.
-    package var withholdSyncs: ((_ members: [NodeID], _ meanwhile: () -> Void) throws -> Void)?
+    /// Prepares members for a `power-off`: they run for a moment in which nothing becomes durable.
+    package var withholdSyncs: ((_ members: [NodeID], PowerStakes) throws -> Void)?
     /// The words that run a command where it reaches the members, if they have a network of their own.
     package var clientHost: ((_ command: String) -> [String])?
 

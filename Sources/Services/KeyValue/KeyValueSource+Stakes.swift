@@ -1,3 +1,4 @@
+import ByteCoding
 import ProtocolKit
 
 extension KeyValueSource: WriteStakingSource {
@@ -5,22 +6,30 @@ extension KeyValueSource: WriteStakingSource {
     private static let sparedKeys = 100
     private static let firstSample = 1_000
 
-    package static func stakedWrite(_ number: Int, options: WorkloadOptions) -> (
-        write: KeyValueCommand, read: KeyValueCommand, removal: KeyValueCommand, shellCommand: String
-    )? {
+    package static func stakedWrites(_ number: Int, options: WorkloadOptions) -> [StakedWrite] {
         let place = options.keyCount + sparedKeys + number
-        guard options.mix.kinds.contains("put"), KeyValueNaming.number(.register, place) != nil else { return nil }
-        let key = KeyValueNaming.key(.register, place, prefix: options.prefixBytes)
-        let value = LoadValues(options, users: 0).sample(firstSample + number)
-        return (.put(key: key, value: value), .get(key: key), .delete(key: key), "echo DEL \(key.text)")
+        let kinds = options.mix.kinds
+        guard kinds.contains("put"), KeyValueNaming.number(.register, place) != nil else { return [] }
+        let name = { KeyValueNaming.key($0, place, prefix: options.prefixBytes) }
+        let (key, counter, list) = (name(.register), name(.counter), name(.list))
+        let values = (1...4).map { LoadValues(options, users: 0).sample($0 * firstSample + number) }
+        let writes: [(kind: String, key: Bytes, command: KeyValueCommand)] = [
+            ("put", key, .put(key: key, value: values[0])),
+            ("put", key, .put(key: key, value: values[1])),
+            ("cas", key, .compareAndSet(key: key, expected: values[1], value: values[2])),
+            ("delete", key, .delete(key: key)),
+            ("increment", counter, .increment(key: counter, by: 1)),
+            ("append", list, .append(key: list, value: values[3])),
+        ]
+        return writes.filter { kinds.contains($0.kind) }.map {
+            ($0.command, .get(key: $0.key), .delete(key: $0.key), "echo DEL \($0.key.text)")
+        }
     }
 }
 
 extension LeanSource: WriteStakingSource {
-    package static func stakedWrite(_ number: Int, options: WorkloadOptions) -> (
-        write: LeanCommand, read: LeanCommand, removal: LeanCommand, shellCommand: String
-    )? {
-        KeyValueSource.stakedWrite(number, options: options).map {
+    package static func stakedWrites(_ number: Int, options: WorkloadOptions) -> [StakedWrite] {
+        KeyValueSource.stakedWrites(number, options: options).map {
             (LeanCommand($0.write), LeanCommand($0.read), LeanCommand($0.removal), $0.shellCommand)
         }
     }

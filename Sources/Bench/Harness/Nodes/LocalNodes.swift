@@ -150,11 +150,11 @@ final class LocalNodes: ObservingDeployment, @unchecked Sendable {  // only `inc
     }
 
     /// Lets nodes run for a moment in which no sync ends.
-    private func withholdSyncs(of nodes: [NodeID], meanwhile: () -> Void) {
+    private func withholdSyncs(of nodes: [NodeID], _ stakes: PowerStakes) {
         guard strains.withholdSyncs(of: nodes) else { return }
         sendStrains()
         Pause.milliseconds(20)
-        meanwhile()
+        stakes.place()
     }
 
     private func cutPower(of id: NodeID, isTorn: Bool) throws {

@@ -11,6 +11,7 @@ struct DeployedTarget: FaultTarget {
     /// Waits until a client that holds a lock has been paused; nil if the window ends first.
     let pauseHolder: () -> LoadStatus.Holder?
     let stake: (_ fault: Int) -> Void
+    var latestStakes: () -> [UInt64] = { [] }
     let hasServedWrite: () -> Bool
     let endWindow: () -> Void
     let drill: Drill
@@ -76,7 +77,8 @@ struct DeployedTarget: FaultTarget {
 
     func cutPower(_ fault: Fault, number: Int, along others: [NodeID]) throws {
         strike("\(fault)", fault)
-        try deployment.abilities.withholdSyncs?(fault.nodes + others) { stake(number) }
+        let stakes = PowerStakes(place: { stake(number) }, latestOfKinds: latestStakes)
+        try deployment.abilities.withholdSyncs?(fault.nodes + others, stakes)
         try deployment.apply(fault)
     }
 

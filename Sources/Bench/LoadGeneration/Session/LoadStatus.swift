@@ -46,6 +46,8 @@ package struct LoadStatus: Sendable, Codable {
     package var knowsWrites = true
     /// Whether the next fault should wait for its stake.
     package var isStaking = false
+    /// See ``Stakes/latestOfKinds``.
+    package var latestStakes: [UInt64] = []
     /// See ``Stakes/heldAcross``.
     package var heldAcross: Set<Int>?
     package var divergence: String?
@@ -73,6 +75,7 @@ package struct LoadStatus: Sendable, Codable {
         malformedAnswers += other.malformedAnswers
         knowsWrites = knowsWrites && other.knowsWrites
         isStaking = isStaking || other.isStaking
+        latestStakes += other.latestStakes
         isServing = isServing || other.isServing
         heldAcross = heldAcross ?? other.heldAcross
         divergence = divergence ?? other.divergence
@@ -142,6 +145,7 @@ extension LoadSession {
             malformedAnswers: malformedAnswers + unreadAnswers,
             knowsWrites: service.knowsWrites,
             isStaking: stakes?.isPlacing(at: MonotonicClock.now()) == true || isDrainingUsers,
+            latestStakes: heldUsers == nil ? [] : stakes?.latestOfKinds ?? [],
             heldAcross: stakes?.heldAcross, divergence: divergence, overtime: recorder.overtime ?? [:],
             isServing: recorder.availability?.isServing == true,
             plansSecondTries: phase == .rest && sendsSecondTries && service.doubtingJudge != nil,

@@ -52,6 +52,7 @@ final class StakedLocks: Stakes {
 
     /// Only a few locks can be staked at a time.
     func placeOneMore(then done: @escaping () -> Void) -> Bool { false }
+    var latestOfKinds: [UInt64] { [] }
 
     func isPlacing(at now: UInt64) -> Bool {
         guard let latest = all.last, latest.isWanted else { return false }

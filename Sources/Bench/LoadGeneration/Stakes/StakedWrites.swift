@@ -1,3 +1,4 @@
+import Measurement
 import ProtocolKit
 import Records
 
@@ -22,7 +23,11 @@ final class StakedWrites<Operation>: Stakes {
 
     /// The writes so far. The prologue makes the first.
     private(set) var placed: [Stake]
-    private let stake: (_ number: Int) -> Stake?
+    /// Gives a write of each kind. The first is that of a new key.
+    private let series: (_ number: Int) -> [Stake]
+    /// The rest of the series that is being placed.
+    private var rest: ArraySlice<Stake> = []
+    private(set) var latestOfKinds: [UInt64] = []
     private let send: Send
     private let waitNanoseconds: UInt64
     /// The time until which the next fault waits for the latest write; 0 once that has ended.
@@ -35,16 +40,21 @@ final class StakedWrites<Operation>: Stakes {
 
     /// Nil if the load has no such writes.
     init?(of source: any WriteStakingSource.Type, _ plan: PlannedTrial, probes: Probes?, send: @escaping Send) {
-        stake = { source.stakedWrite($0, options: plan.workload) as? Stake }
-        guard let first = stake(0) else { return nil }
+        series = { source.stakedWrites($0, options: plan.workload).compactMap { $0 as? Stake } }
+        guard let first = series(0).first else { return nil }
         placed = [first]
         self.probes = probes
         self.send = send
         waitNanoseconds = .milliseconds(20) + 4 * plan.paceOfSurroundings.nanoseconds
     }
 
+    private func stake(_ number: Int) -> Stake? { series(number).first }
+
     func place(before fault: Int, at now: UInt64) {
         isThreatened = true
+        // A later write of the series would hide the loss of an earlier one.
+        rest = []
+        latestOfKinds = []
         // Faults that strike together share a write.
         guard now > latest + 5 * waitNanoseconds, placed.count < Self.most, let next = stake(placed.count) else {
             return
@@ -58,9 +68,17 @@ final class StakedWrites<Operation>: Stakes {
 
     func placeOneMore(then done: @escaping () -> Void) -> Bool {
         // Later faults need some stakes too.
-        guard !isSettled, placed.count < Self.most / 4 * 3, let next = stake(placed.count) else { return false }
+        guard !isSettled, placed.count < Self.most / 4 * 3 else { return false }
+        if rest.isEmpty { rest = series(placed.count)[...] }
+        if latestOfKinds.isEmpty { latestOfKinds = rest.map { _ in 0 } }
+        let kind = rest.startIndex
+        guard let next = rest.popFirst() else { return false }
         placed.append(next)
-        send(next.write, placed.count - 1, done)
+        let sent = MonotonicClock.now()
+        send(next.write, placed.count - 1) { [self] in
+            if kind < latestOfKinds.count { latestOfKinds[kind] = max(latestOfKinds[kind], sent) }
+            done()
+        }
         return true
     }
 

@@ -5,6 +5,10 @@ protocol Stakes: AnyObject {
 
     /// Stakes something more at once, and calls back when that request has ended. Returns false if it can't.
     func placeOneMore(then done: @escaping () -> Void) -> Bool
+
+    /// For each kind of those requests since ``place(before:at:)``, when the latest that has ended was sent; 0 if none has.
+    var latestOfKinds: [UInt64] { get }
+
     /// Whether that fault should wait.
     func isPlacing(at now: UInt64) -> Bool
 

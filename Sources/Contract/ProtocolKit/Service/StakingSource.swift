@@ -3,10 +3,12 @@
 
 /// The source of a store's load that can name writes beside that load.
 package protocol WriteStakingSource: OperationSource {
-    /// A write to a key of its own, the read of that key, and its deletion; nil if the load has no such writes.
-    static func stakedWrite(_ number: Int, options: WorkloadOptions) -> (
-        write: Operation, read: Operation, removal: Operation, shellCommand: String
-    )?
+    /// A write beside the load, the read of its key, and the deletion of that.
+    typealias StakedWrite = (write: Operation, read: Operation, removal: Operation, shellCommand: String)
+
+    /// The write of a new key, and then a write of each other kind that the load has, to be sent one after the other.
+    /// Each number has keys of its own. Empty if the load has no such writes.
+    static func stakedWrites(_ number: Int, options: WorkloadOptions) -> [StakedWrite]
 }
 
 /// The source of a lock service's load that can take locks beside that load.

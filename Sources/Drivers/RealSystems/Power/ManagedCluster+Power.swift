@@ -11,7 +11,7 @@ extension ManagedCluster {
     /// Takes images of members' folders, and lets the members run on for a moment. If it throws, they go on as before.
     ///
     /// At first their syncs pass, which shows one that covers the wrong data. Then none does, which shows one that comes late.
-    func withholdSyncs(of named: [Int], meanwhile: () -> Void) throws {
+    func withholdSyncs(of named: [Int], _ stakes: PowerStakes) throws {
         guard let power else { return }
         let struck = named.uniqued().filter { member in
             power.state.value.withholdings[member] == nil && members.with { !$0[member].groups.isEmpty }
@@ -20,10 +20,10 @@ extension ManagedCluster {
         do {
             let start = MonotonicClock.now()
             let files = try takeImages(of: struck, power)
-            try passSyncs(of: struck, power)
+            try passSyncs(of: struck, power, stakes)
             for _ in 0..<2 {
                 let step = Patience(nanoseconds: power.stepNanoseconds, isCancelled: isCancelled)
-                meanwhile()
+                stakes.place()
                 while !step.isOver { Pause.milliseconds(5) }
             }
             for (member, open) in zip(struck, files) { try review(member, open, power) }
@@ -65,16 +65,25 @@ extension ManagedCluster {
     }
 
     /// Passes syncs for the time of a step, or until some have passed. An operation may need several, one after the other.
-    private func passSyncs(of struck: [Int], _ power: PowerSupply) throws {
+    ///
+    /// A store may forget to sync one kind of write, and the next sync would make up for that. So each kind gets its turn,
+    /// and no sync passes after a write that has ended without one.
+    private func passSyncs(of struck: [Int], _ power: PowerSupply, _ stakes: PowerStakes) throws {
+        let start = MonotonicClock.now()
+        var latestPass = start
         var patience = Patience(nanoseconds: power.stepNanoseconds, isCancelled: isCancelled)
         var rounds = 0
         // Each round visits all files.
         let limit = Patience(nanoseconds: 5 * power.stepNanoseconds)
-        while !patience.isOver, !limit.isOver, rounds < 8 {
+        while !limit.isOver {
             Pause.milliseconds(2)
             let waiting = struck.filter { power.state.value.withholdings[$0]?.syncs.isEmpty == false }
+            let sent = stakes.latestOfKinds()
+            if !waiting.isEmpty, sent.contains(where: { $0 > latestPass }) { return }
+            if patience.isOver || rounds >= 8, sent.allSatisfy({ $0 > start }) { return }
             guard !waiting.isEmpty else { continue }
             for member in waiting { try passSyncs(of: member, power) }
+            latestPass = MonotonicClock.now()
             rounds += 1
             if rounds < 4 { patience = Patience(nanoseconds: power.stepNanoseconds / 2, isCancelled: isCancelled) }
         }

@@ -176,7 +176,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
             abilities.memberFiles = managed.files
             abilities.term = { [self] in term }
             abilities.takesConnections = managed.takesConnections
-            abilities.withholdSyncs = { try managed.withholdSyncs(of: $0.map { Int($0.rawValue) }, meanwhile: $1) }
+            abilities.withholdSyncs = { try managed.withholdSyncs(of: $0.map { Int($0.rawValue) }, $1) }
         }
         if let hosts = cluster.value?.layout.hostNetwork {
             abilities.clientHost = { hosts.entry(to: Links.client, naming: [$0]) }

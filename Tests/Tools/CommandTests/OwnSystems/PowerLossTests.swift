@@ -20,6 +20,12 @@ struct PowerLossTests {
         #expect(run.result.status == 4, "\(run.result.testDescription)")
     }
 
+    @Test("a store that syncs only new keys loses a staked overwrite")
+    func overwrite() async throws {
+        let run = try await run("new-keys")
+        #expect(run.result.status == 4, "\(run.result.testDescription)")
+    }
+
     @Test(
         "nothing durable is taken away",
         arguments: Tier.sample(2, of: ["fsync", "dsync", "reopen", "flagged", "msync"]) + (Tier.isAll ? ["syncfs"] : [])

@@ -21,7 +21,7 @@ if way == "unused-dsync":
     os.open(path, os.O_WRONLY | os.O_DSYNC)
 
 
-def append(line):
+def append(line, is_new):
     if way == "too-early":
         os.fdatasync(log)
     if memory:
@@ -31,7 +31,7 @@ def append(line):
             os.pwrite(file.fileno(), line, end)
     else:
         os.pwritev(log, [line], end, os.RWF_DSYNC if way == "flagged" else 0)
-    if way == "fsync":
+    if way == "fsync" or (way == "new-keys" and is_new):
         os.fdatasync(log)
     elif way == "other-file":
         os.fsync(other)
@@ -46,7 +46,7 @@ def handle(key, value, _):
     with lock:
         if value is not None:
             line = f"{key} {value}\n".encode()
-            append(line)
+            append(line, key not in data)
             end += len(line)
             data[key] = value
         return (200, data[key]) if key in data else (404, "")
