@@ -8,7 +8,7 @@
 #include <stddef.h>
 #include <sys/socket.h>
 
-enum { most_destinations = 64, destination_offset = ETH_HLEN + 16 };
+enum { most_destinations = 128, destination_offset = ETH_HLEN + 16 };
 
 int chosts_tap(int socket, int device) {
     int yes = 1;

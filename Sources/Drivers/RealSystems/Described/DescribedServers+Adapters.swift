@@ -27,10 +27,10 @@ extension DescribedServers {
         let environments = endpoints.indices.map { node in
             (layout.map { system.variables(of: node, in: $0) } ?? [:])
                 .merging(system.environment(ofClientOf: node, among: endpoints)) { $1 }
-                .merging([Adapters.marker: "\(node)"]) { $1 }
         }
         let started = try Adapters(
-            command, in: system.file.folder, environments: environments, hosts: layout?.hostNetwork, request,
+            command, in: system.file.folder, environments: environments,
+            clients: system.clientsWithAdapters(in: request.plan), hosts: layout?.hostNetwork, request,
             isOneSocket: isOneSocket)
         adapters.set(started)
         let patience = Patience(nanoseconds: system.file.startNanoseconds) { [request] in request.isCancelled }

@@ -145,9 +145,9 @@ extension SystemSetup {
         {
             return "only 'kill holder' kills one of its clients, with --in-flight 1 and without faults of nodes"
         }
-        if hasAdapters, plan.strikesClients, plan.clients > Adapters.mostOfClients {
-            return
-                "each client needs an adapter of its own to be paused or killed, so at most \(Adapters.mostOfClients) are possible"
+        if clientsWithAdapters(in: plan) > Adapters.mostOfClients {
+            return "each client needs an adapter of its own to be paused, killed or cut off, "
+                + "so at most \(Adapters.mostOfClients) are possible"
         }
         if file.portsOnHosts != nil, plan.connect.isEmpty, plan.nodes > SystemFile.mostHosts {
             return "at most \(SystemFile.mostHosts) nodes can have hosts of their own"

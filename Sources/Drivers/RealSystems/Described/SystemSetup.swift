@@ -20,6 +20,14 @@ struct SystemSetup: Sendable {
 
     var hasAdapters: Bool { if case .adapter = file.client { true } else { false } }
 
+    /// How many clients, from the first on, have adapters of their own. A fault can then strike a client's library.
+    func clientsWithAdapters(in plan: PlannedTrial) -> Int {
+        guard hasAdapters else { return 0 }
+        if plan.strikesClients { return plan.clients }
+        guard file.service == .lock else { return 0 }
+        return (0..<plan.clients).last(where: plan.strands).map { $0 + 1 } ?? 0
+    }
+
     var isMaelstrom: Bool { if case .maelstrom = file.client { true } else { false } }
 
     var http: HTTPInterface? { if case .http(let interface) = file.client { interface } else { nil } }

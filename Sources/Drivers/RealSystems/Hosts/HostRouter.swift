@@ -120,7 +120,7 @@ final class HostRouter: LinkKeeper, @unchecked Sendable {  // confined to the lo
             let count = recv(tap, &frame, Self.longestFrame, 0)
             guard count > Self.destinationPlace else { return }
             let direction = Links.Direction(from: host, to: network.hosts[Int(frame[Self.destinationPlace]) - 1])
-            seen.noteTraffic(from: host, to: direction.to)
+            seen.noteTraffic(from: host, to: direction.to, among: network.nodes.count)
             if links.isCut(from: host, to: direction.to) { hasDropped = true } else { delay(count, in: direction) }
         }
     }

@@ -5,7 +5,7 @@ import LoopbackRuntime
 import Records
 import Synchronization
 
-/// A network namespace for each node, for each node's adapter, and for the load, all linked to one router and to nothing
+/// A network namespace for each node, for each adapter, and for the load, all linked to one router and to nothing
 /// else. Hosts have the numbers of ``Links``.
 ///
 /// This process stays outside. A holder (`chosts.h`) keeps the namespaces, and makes sockets in them.
@@ -30,9 +30,9 @@ final class NamespaceNetwork: Sendable {
     private let lifeline: Mutex<Int32>
     private let thirdByte: UInt8
 
-    init(nodes count: Int, hasAdapters: Bool, in folder: String) throws {
+    init(nodes count: Int, adapters: Int, in folder: String) throws {
         nodes = 0..<count
-        hosts = nodes + (hasAdapters ? nodes.map(Links.adapter) : []) + [Links.client]
+        hosts = nodes + (0..<adapters).map(Links.adapter) + [Links.client]
         self.folder = folder
         thirdByte = try Self.takeSlot()
         let (near, far) = try ProcessGroup.socketPair()

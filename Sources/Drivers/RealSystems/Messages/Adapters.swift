@@ -7,7 +7,7 @@ import Records
 /// The processes that carry requests to a system through its own client library, one for each node.
 ///
 /// If faults strike clients, each client has a further one for its own node. So a fault also stops what the library does
-/// in the background, such as renewing a lease.
+/// in the background, such as renewing a lease, and a partition can cut the library off from all nodes.
 final class Adapters: @unchecked Sendable {  // only the trial's thread uses the processes
     static let mostOfClients = 64
 
@@ -19,25 +19,27 @@ final class Adapters: @unchecked Sendable {  // only the trial's thread uses the
     private let bound: OutputBound
     private let start: (_ place: Int) throws -> ProcessGroup
 
-    /// - Parameter environments: the variables of each node's adapter.
+    /// - Parameters:
+    ///   - environments: the variables of each node's adapter.
+    ///   - clients: how many have adapters of their own. These have the places after the nodes'.
     init(
-        _ command: String, in folder: String, environments: [[String: String]], hosts: NamespaceNetwork?,
+        _ command: String, in folder: String, environments: [[String: String]], clients: Int, hosts: NamespaceNetwork?,
         _ request: DeploymentRequest, isOneSocket: Bool
     ) throws {
         let logs = hosts?.folder ?? request.folder
         try AtomicFile.makeFolder(logs)
         nodes = environments.count
-        let count = nodes + (request.plan.strikesClients ? request.plan.clients : 0)
+        let count = nodes + clients
         outputs = (0..<count).map { ServerProgram.expanded("\(logs)/adapter\($0).log") }
         bound = OutputBound(outputs)
         network = try MessageNetwork(nodes: count, seed: request.plan.seed, isTraced: false)
         start = { [network, outputs] place in
-            let node = place % environments.count
-            let host =
-                hosts?.entry(to: Links.adapter(of: node), naming: [command, folder] + environments[node].values) ?? []
+            var environment = environments[place % environments.count]
+            environment[Self.marker] = "\(place)"
+            let host = hosts?.entry(to: Links.adapter(at: place), naming: [command, folder] + environment.values) ?? []
             return try network.attach(place, isOneSocket: isOneSocket) {
                 try ProcessGroup(
-                    command, in: folder, output: outputs[place], environment: environments[node], host: host,
+                    command, in: folder, output: outputs[place], environment: environment, host: host,
                     streams: $0)
             }
         }
@@ -66,11 +68,11 @@ final class Adapters: @unchecked Sendable {  // only the trial's thread uses the
         }
     }
 
-    /// The variable with the number of an adapter's node.
+    /// The variable with an adapter's place.
     static let marker = "COORDBENCH_ADAPTER"
 
-    /// The node to whose adapter a process belongs; nil for other processes.
-    static func node(of process: pid_t) -> Int? {
+    /// The place of the adapter to which a process belongs; nil for other processes.
+    static func place(of process: pid_t) -> Int? {
         let variables = ((try? AtomicFile.read("/proc/\(process)/environ")) ?? []).split(separator: 0)
         let own = variables.first { $0.starts(with: "\(marker)=".utf8) }
         return own.flatMap { Int(String(decoding: $0.dropFirst(marker.count + 1), as: UTF8.self)) }

@@ -67,7 +67,10 @@ final class MessageCarrier: Connection, Carrier {
 
     func send(_ request: Request, _ work: Pending, then: @escaping (Reply) -> Void) {
         guard !work.isOver, isOpen else { return }
-        guard let node = choice.node(forRead: request.isRead) else { return work.fail(NodeChoice.cutOff) }
+        // A client's own adapter is on its side of every partition.
+        guard let node = choice.node(forRead: request.isRead) ?? ownAdapter?.node else {
+            return work.fail(NodeChoice.cutOff)
+        }
         do { if channel == nil { try open() } } catch { return work.fail(error) }
         guard let channel else { return }
         lastID += 1

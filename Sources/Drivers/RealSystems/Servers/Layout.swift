@@ -36,8 +36,10 @@ struct Layout: Sendable, Codable {
     let isRelayed: Bool
     /// Whether clients reach members through the relay too.
     private(set) var relaysClients: Bool
-    /// Whether a partition that names clients puts each adapter on the side of its node.
+    /// Whether a partition that names clients puts each adapter on the side of its node, or of its client.
     let cutsAdapters: Bool
+    /// The number of ``Adapters``.
+    let adapters: Int
     /// Whether the user has asked for members without a password.
     var isOpen = false
     /// The certificate that peers and clients must show; nil for a cluster without TLS.
@@ -45,17 +47,27 @@ struct Layout: Sendable, Codable {
     /// A random word that is this cluster's alone.
     var secret = ClusterSecret().text
 
-    init(_ plan: PlannedTrial, hosts: [String], ports: [[UInt16]], hasAdapters: Bool = false) {
+    init(_ plan: PlannedTrial, hosts: [String], ports: [[UInt16]], adapters: Int = 0) {
         (durability, connections, self.hosts, self.ports) = (
             plan.durability, plan.clients * plan.inFlight, hosts, ports
         )
-        cutsAdapters = hasAdapters && plan.nodes > 1 && plan.faults.contains { $0.separatedClients?.isEmpty == false }
+        self.adapters = adapters
+        // A single adapter is never apart from its node.
+        cutsAdapters = adapters > 1 && plan.faults.contains { $0.separatedClients?.isEmpty == false }
         let needsRelay = !hosts.contains(where: NamespaceNetwork.covers)
         relaysClients = needsRelay && (plan.surroundings.hasSlowLinks || cutsAdapters)
         isRelayed = needsRelay && plan.nodes > 1 && (plan.hasCuts || relaysClients)
     }
 
     var members: Range<Int> { ports.indices }
+
+    /// The numbers in ``Links`` on the two sides of a partition.
+    func sides(of nodes: [Int], clients: [Int]) -> (inside: [Int], outside: [Int]) {
+        let places = cutsAdapters && !clients.isEmpty ? Array(0..<adapters) : []
+        let named = nodes + clients.map { members.count + $0 }
+        let inside = nodes + places.filter(named.contains).map(Links.adapter)
+        return (inside, (members + places.map(Links.adapter)).filter { !inside.contains($0) })
+    }
 
     /// Nil unless each member has a host of its own in namespaces.
     var hostNetwork: NamespaceNetwork? { hosts.first.flatMap(NamespaceNetwork.owning) }
@@ -93,6 +105,22 @@ extension PlannedTrial {
 
     /// Whether a fault cuts or delays links between nodes.
     var hasCuts: Bool { faults.contains { $0.form?.isCut == true } }
+
+    /// Whether such a fault has nodes on both of its sides.
+    var separatesNodes: Bool {
+        faults.contains { fault in
+            guard case .partition(let inside, _)? = fault.form else { return fault.form?.isCut == true }
+            return (1..<max(1, nodes)).contains(inside.count)
+        }
+    }
+
+    /// Whether a partition that names clients leaves this one without a node.
+    func strands(_ client: Int) -> Bool {
+        faults.contains { fault in
+            guard case .partition(let inside, let named)? = fault.form, !named.isEmpty else { return false }
+            return named.contains(client) ? inside.isEmpty : inside.count >= nodes
+        }
+    }
 }
 
 /// How one member is started. Paths are relative to its folder.

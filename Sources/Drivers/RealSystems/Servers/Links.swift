@@ -13,8 +13,13 @@ struct Links {
     /// The number that stands for a process of unknown origin. It may be any member's, so every cut holds for it.
     static let stranger = -2
 
-    /// The number that stands for a node's adapter.
-    static func adapter(of node: Int) -> Int { -3 - node }
+    /// The number that stands for one of the ``Adapters``.
+    static func adapter(at place: Int) -> Int { -3 - place }
+
+    /// Whether a number stands for an adapter that has a member's address as its own.
+    static func isAdapter(_ number: Int, of member: Int, among members: Int) -> Bool {
+        number <= adapter(at: 0) && (adapter(at: 0) - number) % members == member
+    }
 
     static func isClient(_ number: Int) -> Bool { number < 0 && number != stranger }
 
@@ -75,8 +80,9 @@ struct LinkEvidence {
     /// Says that traffic was lost or held back which the plan may not have meant.
     var mishap: String?
 
-    mutating func noteTraffic(from sender: Int, to member: Int) {
-        guard member >= 0, ![member, Links.client, Links.adapter(of: member)].contains(sender) else { return }
+    mutating func noteTraffic(from sender: Int, to member: Int, among members: Int) {
+        guard member >= 0, sender != member, sender != Links.client else { return }
+        guard !Links.isAdapter(sender, of: member, among: members) else { return }
         if Links.isClient(sender) { linksAdapters = true } else { linksMembers = true }
     }
 }

@@ -54,7 +54,6 @@ extension ManagedCluster {
     }
 
     func apply(_ fault: Fault) throws {
-        let all = layout.members
         let numbers = { (nodes: [NodeID]) in nodes.map { Int($0.rawValue) } }
         let directions = { (from: [Int], to: [Int]) in
             Set(from.flatMap { sender in to.filter { $0 != sender }.map { Links.Direction(from: sender, to: $0) } })
@@ -77,11 +76,7 @@ extension ManagedCluster {
             send(SIGCONT, to: Int(node.rawValue))
             members.with { $0[Int(node.rawValue)].isPaused = false }
         case .partition(let nodes, let clients):
-            let side = { (own: [Int]) in
-                own + (clients.isEmpty || !self.layout.cutsAdapters ? [] : own.map(Links.adapter))
-            }
-            let inside = side(numbers(nodes))
-            let outside = side(all.filter { !inside.contains($0) })
+            let (inside, outside) = layout.sides(of: numbers(nodes), clients: clients)
             let cuts = directions(inside, outside).union(directions(outside, inside))
             links?.change { $0.cuts = cuts }
         case .oneWay(let from, let to):
@@ -99,20 +94,29 @@ extension ManagedCluster {
     }
 
     var leak: String? {
+        if isUsersOwn, cutsMembers, !separatesMembers {
+            return "no node was on the other side; to cut clients off, name them, as in 'partition c0|rest'"
+        }
         guard let seen = links?.evidence else { return nil }
         if let failure = seen.failure { return failure }
         if let pair = seen.bypass { return words(onBypass: pair) }
-        guard isUsersOwn, hasLinks else { return nil }
+        guard isUsersOwn else { return nil }
+        guard impairsMembers else {
+            return seen.hasIdleCut ? "the adapters that were cut off didn't use $ADDRESS or $ADDRESSES" : nil
+        }
         guard !seen.linksMembers else {
             return seen.hasIdleCut ? "a cut separated only nodes that sent each other nothing" : nil
         }
+        let naming = "to cut clients off, name them, as in 'partition 0,c0|rest'"
         guard !seen.linksAdapters else {
-            return cutsMembers
-                ? "\(ServerObservation.independentNodes); to cut clients off, name them, as in 'partition 0,c0|rest'"
-                : nil
+            return cutsMembers ? "\(ServerObservation.independentNodes); \(naming)" : nil
         }
-        guard hosts == nil else { return "no node sent a packet over the links that were cut or slow" }
-        return "no node has reached another through the relay" + adviceOnRelay
+        let silence =
+            hosts == nil
+            ? "no node has reached another through the relay" + adviceOnRelay
+            : "no node sent a packet over the links that were cut or slow"
+        guard layout.adapters > 0, cutsMembers else { return silence }
+        return "\(silence). Independent nodes have no links: \(naming)"
     }
 
     private func words(onBypass pair: (Int, Int)) -> String {

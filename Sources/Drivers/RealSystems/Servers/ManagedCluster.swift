@@ -49,7 +49,10 @@ final class ManagedCluster: MemberProcesses {
     let network: MessageNetwork?
     /// Whether a fault is meant only for the links between members.
     let cutsMembers: Bool
-    let hasLinks: Bool
+    /// Whether any cut has members on both of its sides.
+    let separatesMembers: Bool
+    /// Whether the plan cuts or slows any link between members.
+    let impairsMembers: Bool
     private let outputBound: OutputBound
     private let isStopped = Atomic(false)
     let brake: SyncBrake?
@@ -67,16 +70,16 @@ final class ManagedCluster: MemberProcesses {
     convenience init(_ product: some Deployable, _ request: DeploymentRequest) throws {
         if let ports = product.portsOnHosts {
             let own = try NamespaceNetwork(
-                nodes: request.plan.nodes, hasAdapters: product.hasAdapters, in: Self.newFolder(request))
+                nodes: request.plan.nodes, adapters: product.adapters, in: Self.newFolder(request))
             let layout = Layout(
                 request.plan, hosts: own.nodes.map(own.address), ports: own.nodes.map { _ in ports },
-                hasAdapters: product.hasAdapters)
+                adapters: product.adapters)
             try self.init(product, request, starting: layout.members, of: layout, nil, hosts: own)
             return
         }
         let hosts = Array(repeating: Layout.host, count: request.plan.nodes)
         let ports = try ReservedPorts(at: hosts, each: product.ports.count)
-        var layout = Layout(request.plan, hosts: hosts, ports: ports.all, hasAdapters: product.hasAdapters)
+        var layout = Layout(request.plan, hosts: hosts, ports: ports.all, adapters: product.adapters)
         if product.asksForCertificate {
             layout.certificate = try ClusterCertificate(for: [Layout.host, Layout.relayHost], in: request.folder)
         }
@@ -93,7 +96,9 @@ final class ManagedCluster: MemberProcesses {
         located.program = try product.program(for: plan)
         (layout, self.ports) = (located, ports)
         (name, isOnRank) = (product.title, plan.ranks != nil)
-        (network, hasLinks) = (product.network, product.hasLinks(among: plan.nodes))
+        network = product.network
+        separatesMembers = plan.separatesNodes
+        impairsMembers = product.hasLinks(among: plan.nodes) && (separatesMembers || plan.surroundings.hasSlowLinks)
         self.hosts = hosts
         steps = product.steps
         startNanoseconds = product.startNanoseconds

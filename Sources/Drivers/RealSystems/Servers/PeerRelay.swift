@@ -103,7 +103,7 @@ final class PeerRelay: LinkKeeper, @unchecked Sendable {  // confined to the loo
     }
 
     private func noteTraffic(from sender: Int, to member: Int) {
-        seen.noteTraffic(from: sender, to: member)
+        seen.noteTraffic(from: sender, to: member, among: memberCount)
         used.formUnion([.init(from: sender, to: member), .init(from: member, to: sender)])
         guard sender == Links.stranger, links.isCut(from: sender, to: member) else { return }
         seen.mishap =
@@ -164,7 +164,7 @@ final class PeerRelay: LinkKeeper, @unchecked Sendable {  // confined to the loo
                 let source = sockaddr_in { _ = getpeername(socket, $0, $1) }
                 let target = sockaddr_in { _ = getsockname(socket, $0, $1) }
                 // The one port of a single Redis server is for peers and clients.
-                let isForClients = (use == .clients && !cutsAdapters) || memberCount == 1
+                let isForClients = (use == .clients || memberCount == 1) && !cutsAdapters
                 let dialler = dials.take(from: source, to: port)
                 let sender = isForClients ? Links.client : dialler ?? owners.sender(from: source, to: target)
                 guard !Links.isClient(sender) || isForClients || use == .everyone || use == .clients else {

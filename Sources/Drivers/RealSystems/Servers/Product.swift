@@ -22,8 +22,8 @@ protocol Deployable: Sendable {
     var network: MessageNetwork? { get }
     /// Whether members may dial each other past the relay, and that can be watched.
     var watchesConnections: Bool { get }
-    /// Whether clients reach the members through processes of their own.
-    var hasAdapters: Bool { get }
+    /// How many processes stand between clients and members; see ``Adapters``.
+    var adapters: Int { get }
     /// The numbers of ``ports`` if each member has a host of its own; nil on loopback.
     var portsOnHosts: [UInt16]? { get }
     var steps: StartSteps { get }
@@ -118,7 +118,7 @@ extension Deployable {
     var statusNanoseconds: UInt64 { .milliseconds(500) }
     var network: MessageNetwork? { nil }
     var watchesConnections: Bool { false }
-    var hasAdapters: Bool { false }
+    var adapters: Int { 0 }
     var steps: StartSteps { StartSteps() }
     var portsOnHosts: [UInt16]? { nil }
     var sparesAddresses: Bool { false }

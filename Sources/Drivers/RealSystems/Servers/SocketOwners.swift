@@ -48,7 +48,8 @@ struct SocketOwners {
         let all = ProcessGroup.descendants(of: getpid())
         let members = readProcesses()
         let others = Set(all).subtracting(members.joined())
-        senders = others.compactMap { process in Adapters.node(of: process).map { (Links.adapter(of: $0), [process]) } }
+        senders = others.compactMap { process in Adapters.place(of: process).map { (Links.adapter(at: $0), [process]) }
+        }
         senders += members.enumerated().map { ($0, $1) }
         sockets = MemberSockets(of: senders.map(\.processes))
         if let place = find(sockets) { return senders[place].number }

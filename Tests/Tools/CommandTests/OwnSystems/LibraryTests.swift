@@ -87,6 +87,26 @@ struct LibraryTests {
         #expect(run.result.status == 4, "\(run.result.testDescription)")
     }
 
+    @Test(
+        "a client that is cut off from its only server takes its library along",
+        arguments: [("fails-open", Int32(4)), ("none", 0)], Tier.sample(1, of: ["c0", "0,c0"]))
+    func stranded(library: (way: String, status: Int32), side: String) async throws {
+        let run = try await OwnSystem.run(
+            file("lock", "exclusive", way: library.way),
+            "--clients 2 --hold 10ms --key-count 1 --lease 1s --duration 3s --warm-up 0s --timeout 5s "
+                + "--fault '200ms partition \(side)|rest for 1s'")
+        #expect(run.result.status == library.status, "\(run.result.testDescription)")
+    }
+
+    @Test("a cut of the only node from no one is missed")
+    func emptyCut() async throws {
+        let run = try await OwnSystem.run(
+            file("lock", "exclusive", way: "none"),
+            "--clients 2 --think 20ms --duration 1s --warm-up 0s --timeout 5s --fault '100ms partition 0|rest'")
+        let failure = run.records.first?.faults.first?.failure
+        #expect(failure?.contains("'partition c0|rest'") == true, "\(run.result.testDescription)")
+    }
+
     @Test("a sound library survives a fault of its holder", arguments: Tier.sample(1, of: ["pause", "kill"]))
     func holder(verb: String) async throws {
         let run = try await OwnSystem.run(

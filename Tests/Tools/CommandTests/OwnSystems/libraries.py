@@ -48,6 +48,8 @@ def is_accepted(line):
             server.sendall(line.encode() + b"\r\n")
             if answer := server.makefile().readline().strip():
                 answers.append(answer in ("+OK", ":1"))
+    if way == "fails-open" and not answers:
+        return True
     return 2 * sum(answers) > (len(answers) if way == "reachable" else int(os.environ["NODES"]))
 
 
