@@ -13,6 +13,10 @@ struct BalanceFloors: Sendable {
     /// When each account may have held such money, since the last check.
     private var windows: [Int: [(start: UInt64, end: UInt64)]] = [:]
     private(set) var exposed: Set<UInt32> = []
+    /// When each account was first sent a transfer that got no definite answer. That may be undone at any later time.
+    private var firstUnanswered: [Int: UInt64] = [:]
+    /// The accounts that may have spent such money. No relay can test how it is undone.
+    private(set) var exposedToUnanswered: Set<UInt32> = []
 
     init(opening: [Int64]) { floors = opening }
 
@@ -23,6 +27,13 @@ struct BalanceFloors: Sendable {
         }
     }
 
+    mutating func note(unanswered transfer: TransferRecord) {
+        transfer.forEachChange { account, amount in
+            guard amount > 0 else { return }
+            firstUnanswered[account] = min(firstUnanswered[account] ?? .max, transfer.invokedNanoseconds)
+        }
+    }
+
     /// - Parameter transfers: all since the last check. No operation is in flight.
     mutating func check(among transfers: ArraySlice<TransferRecord>) {
         var changes: [Int: [(time: UInt64, amount: Int64, end: UInt64)]] = [:]
@@ -30,7 +41,9 @@ struct BalanceFloors: Sendable {
             guard transfer.amount <= BankSource.largestAmount else { continue }
             transfer.forEachChange { account, amount in
                 guard amount < 0 || transfer.outcome == .committed else { return }
-                guard windows[account] != nil else { return floors[account] &+= amount }
+                guard windows[account] != nil || firstUnanswered[account] != nil else {
+                    return floors[account] &+= amount
+                }
                 let time = amount < 0 ? transfer.invokedNanoseconds : transfer.returnedNanoseconds
                 changes[account, default: []].append((time, amount, transfer.returnedNanoseconds))
             }
@@ -38,7 +51,11 @@ struct BalanceFloors: Sendable {
         for (account, own) in changes {
             for change in own.sorted(by: { ($0.time, $0.amount) < ($1.time, $1.amount) }) {
                 floors[account] &+= change.amount
-                guard change.amount < 0, floors[account] < 0, !exposed.contains(UInt32(account)) else { continue }
+                guard change.amount < 0, floors[account] < 0 else { continue }
+                if let start = firstUnanswered[account], start <= change.end {
+                    exposedToUnanswered.insert(UInt32(account))
+                }
+                guard !exposed.contains(UInt32(account)) else { continue }
                 let overlaps = windows[account, default: []].contains {
                     $0.start <= change.end && change.time <= $0.end
                 }

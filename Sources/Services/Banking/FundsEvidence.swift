@@ -23,6 +23,8 @@ struct FundsEvidence: Sendable {
     private var doubtingCeilings: BalanceCeilings?
     /// These say where the relays must test a saga's aborts.
     private var floors: BalanceFloors?
+    /// The ordinary transfers of such a saga that got no definite answer.
+    private var unanswered = 0
     var creditsPayeesFirst = false
     var hasUntestedAborts = false
     var doubtOfRelays: String?
@@ -42,6 +44,10 @@ struct FundsEvidence: Sendable {
         if transfer.outcome == .committed { hasCommitted = true }
         let lacksFunds = if case .answered(.aborted(.insufficientFunds)) = completion { true } else { false }
         if transfer.outcome == .aborted, !lacksFunds { floors?.note(aborted: transfer) }
+        if transfer.outcome == .indeterminate, transfer.amount <= BankSource.largestAmount, floors != nil {
+            unanswered += 1
+            floors?.note(unanswered: transfer)
+        }
         guard transfer.amount > BankSource.largestAmount else { return }
         hasOverdrafts = true
         if lacksFunds { refused += 1 }
@@ -64,10 +70,14 @@ struct FundsEvidence: Sendable {
         return floors.exposed
     }
 
-    /// Says why the load shows no check of funds; nil if it does.
-    var lackOfRefusals: String? {
+    /// Says why the load leaves the property untested; nil if it doesn't.
+    var gap: String? {
         guard hasOverdrafts else { return "the load had no overdraft; add overdraft to --mix, or run longer" }
-        return refused > 0 ? nil : "no overdraft of the load was refused for a lack of funds (an adapter's error 22)"
+        guard refused > 0 else {
+            return "no overdraft of the load was refused for a lack of funds (an adapter's error 22)"
+        }
+        guard unanswered > 0 else { return nil }
+        return "it can't be tested how a transfer without a definite answer is undone, and the load had \(unanswered)"
     }
 
     /// The verdict on `no-overdraft`; nil if the run hasn't tested it.
@@ -96,9 +106,13 @@ struct FundsEvidence: Sendable {
                 reason: "payees get money before the payer's funds are checked, so taking it back may overdraw them")
         } else if let account = debts.keys.min() {
             verdict = .unknown(reason: "account \(account) was below zero before the load")
+        } else if let account = floors?.exposedToUnanswered.min() {
+            verdict = .unknown(
+                reason: "account \(account) ran nearly empty, so undoing a transfer that got no definite answer may "
+                    + "have overdrawn it; with a larger --key-count, such as 1000, fewer accounts run empty")
         } else if let doubtOfRelays {
             verdict = .unknown(reason: doubtOfRelays)
-        } else if refused > 0, hasCommitted, !hasUntestedAborts {
+        } else if gap == nil, hasCommitted, !hasUntestedAborts {
             verdict = .correct
         } else {
             return nil

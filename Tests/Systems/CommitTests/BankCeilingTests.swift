@@ -49,6 +49,30 @@ struct BankCeilingTests {
         #expect(found == (isSaga ? "unknown" : "violated"))
     }
 
+    @Test(
+        "a saga that may undo an unanswered transfer is unknown if the payee needed the money, and never confirmed",
+        arguments: [(Int64(5), "unknown"), (50, nil)] as [(Int64, String?)])
+    func unansweredCredit(opening: Int64, expected: String?) {
+        let promise = TransactionPromise(atomicity: .compensated, isolation: .readUncommitted)
+        var funds = FundsEvidence(opening: [opening, 100], promise: promise, isForeign: true)
+        func pay(_ amount: Int64, from: UInt32, _ outcome: TransferRecord.Outcome, at second: UInt64) {
+            let transfer = TransferRecord(
+                transaction: second, from: from, to: 1 - from, receivers: 1, amount: amount, outcome: outcome,
+                client: 0, invokedNanoseconds: .seconds(second),
+                returnedNanoseconds: outcome == .indeterminate ? .max : .seconds(second) + 1)
+            let answer: BankResult = outcome == .aborted ? .aborted(.insufficientFunds) : .committed
+            funds.record(transfer, outcome == .indeterminate ? .indeterminate(.timedOut) : .answered(answer))
+            funds.check(among: [transfer])
+        }
+        pay(BankOperation.amountLimit, from: 0, .aborted, at: 1)
+        pay(1, from: 1, .committed, at: 2)
+        #expect(funds.verdict(final: [0, 100], late: nil, trustsAnswers: true)?.verdict == .correct)
+        pay(20, from: 1, .indeterminate, at: 3)
+        pay(20, from: 0, .committed, at: 60)
+        #expect(funds.verdict(final: [0, 100], late: nil, trustsAnswers: true)?.verdict.word == expected)
+        #expect(funds.gap?.contains("without a definite answer") == true)
+    }
+
     @Test("money that arrives before the abort's answer doesn't clear a foreign saga", arguments: [false, true])
     func coveredBeforeAnswer(isForeign: Bool) {
         func transfer(from: UInt32, _ outcome: TransferRecord.Outcome, _ span: Range<UInt64>) -> TransferRecord {
