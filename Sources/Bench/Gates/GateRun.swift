@@ -126,7 +126,7 @@ package struct GateRun {
             let judged = measured.filter { expected.isEmpty || expected.contains($0.cell) }
             var report = CheckReport(
                 name: check.name, kind: .stored, findings: judge.findings(stored, measured, expected: expected),
-                notes: judge.notes(stored) + judged.flatMap(\.records).notesOnUntested,
+                notes: judge.notes(stored) + judged.flatMap(\.records).explanationsOfUntested,
                 invalidTrials: InvalidTrials(judged.flatMap(\.records)).words)
             report.trials = judged.flatMap(\.records)
             return report

@@ -16,8 +16,8 @@ struct SearchAccount {
     private(set) var leaderChanges = 0
     private(set) var leaders: Set<Int> = []
     private(set) var answeredKinds: Set<String> = []
-    /// How many verdicts have left each property out.
-    private(set) var untested: [String: Int] = [:]
+    /// For each property, why each verdict that left it out did so. Each text begins with its name.
+    private(set) var untested: [String: [String]] = [:]
     private(set) var tally = CommandTally()
     /// For each kind, why it has missed in each round in which it did.
     private var misses: [FaultKind: [String]] = [:]
@@ -35,7 +35,9 @@ struct SearchAccount {
             return misses[kind, default: []].append(reason)
         }
         provedRounds += 1
-        if let property = outcome.record?.untestedProperty { untested[property, default: 0] += 1 }
+        if let property = outcome.record?.untestedProperty, let text = outcome.record?.untested {
+            untested[property, default: []].append(text)
+        }
         tally += outcome.tally
         operations += outcome.record?.arrivals.completed ?? UInt64(outcome.tally[.command])
         answeredKinds.formUnion((outcome.record?.operations ?? []).filter { $0.completed > 0 }.map(\.kind))

@@ -105,8 +105,10 @@ struct SystemSearch {
         if draw.showsLeader { summary.leadership = (account.leaderChanges, account.leaders.count) }
         summary.commands = account.tally.words
         summary.notes = reasonToRunAlone.map { ["Rounds ran one at a time: \($0). --jobs overrides that."] } ?? []
-        for (property, rounds) in account.untested.sorted(by: { $0.key < $1.key }) {
-            summary.notes.append("Not confirmed: \(property), in \(rounds) of \(account.provedRounds) correct rounds.")
+        for (property, texts) in account.untested.sorted(by: { $0.key < $1.key }) {
+            summary.notes.append(
+                "Not confirmed: \(property), in \(texts.count) of \(account.provedRounds) correct rounds.")
+            summary.notes += texts.prefix(1).map { "The first of them left out \($0)." }
         }
         if account.longestFaultNanoseconds > 0 {
             let milliseconds = account.longestFaultNanoseconds / .milliseconds(1)

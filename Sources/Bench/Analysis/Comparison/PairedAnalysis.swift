@@ -30,7 +30,7 @@ struct PairedAnalysis {
         return ComparisonOutcome(
             a: labels[.a] ?? "A", b: labels[.b] ?? "B", isPaired: true, options: options, cells: family.judged(),
             notes: Self.notes(records, cells.reduce(0) { $0 + $1.soundness.sharedDisturbances }, options)
-                + Self.versions(records) + cells.notesOnErrors + records.notesOnUntested,
+                + Self.versions(records) + cells.notesOnErrors + records.explanationsOfUntested,
             violations: violations)
     }
 

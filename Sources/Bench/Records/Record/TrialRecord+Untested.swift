@@ -3,8 +3,12 @@ extension TrialRecord {
 
     /// The property that a warning calls untested; nil if there is none.
     package var untestedProperty: String? {
-        let warning = warnings.first { $0.hasPrefix(Self.untestedPrefix) }
-        return warning.map { String($0.dropFirst(Self.untestedPrefix.count).prefix { $0 != "," }) }
+        untested.map { String($0.prefix { $0 != "," }) }
+    }
+
+    /// The same with a comma and the reason.
+    package var untested: String? {
+        warnings.first { $0.hasPrefix(Self.untestedPrefix) }.map { String($0.dropFirst(Self.untestedPrefix.count)) }
     }
 }
 
@@ -30,5 +34,16 @@ extension [TrialRecord] {
             if !notes.contains(note) { notes.append(note) }
         }
         return notes.map { "Not confirmed: \($0)." }
+    }
+
+    /// The same with the first reason, for reports that show no trial's warnings.
+    package var explanationsOfUntested: [String] {
+        var named: Set<[String]> = []
+        return compactMap { record in
+            guard let property = record.untestedProperty, let untested = record.untested,
+                named.insert([record.plan.variant, property]).inserted
+            else { return nil }
+            return "the verdict on \(record.plan.variant) leaves out \(untested)"
+        }
     }
 }

@@ -76,6 +76,8 @@ struct AssessmentTests {
         #expect([seen.assessed].notesOnUntested == ["Not confirmed: no-overdraft."])
         let three = [seen.assessed, whole, seen.assessed]
         #expect(three.notesOnUntested == ["Not confirmed: no-overdraft, in 2 of 3 trials of \(whole.plan.variant)."])
+        let explanation = "the verdict on \(whole.plan.variant) leaves out no-overdraft, because nothing aborted"
+        #expect(three.explanationsOfUntested == [explanation])
     }
 
     @Test("removing observations never turns another outcome into a pass", arguments: 1...20 as ClosedRange<UInt64>)
