@@ -10,6 +10,7 @@ struct RingSurveyTests {
         private let flaw: String
         private let process: Int
         private var members: [(name: String, salt: Int)] = []
+        private var removed: [(name: String, salt: Int)] = []
 
         init(_ flaw: String, process: Int) {
             self.flaw = flaw
@@ -17,10 +18,13 @@ struct RingSurveyTests {
         }
 
         func add(_ node: String) {
+            if flaw == "revives" { members += removed }
+            if flaw == "tombstones", removed.contains(where: { $0.name == node }) { return }
             members.append((node, flaw == "order" ? members.count : flaw == "salted" ? process : 0))
         }
 
         func remove(_ node: String) -> Bool {
+            removed += members.filter { $0.name == node }
             if flaw != "sticky" { members.removeAll { $0.name == node } }
             return true
         }
@@ -41,6 +45,7 @@ struct RingSurveyTests {
             ("modulo", "minimal", "monotoneOnAdd"),
             ("modulo", "deterministic", nil), ("order", "consistent", "updateEqualsRebuild"), ("order", "minimal", nil),
             ("sticky", "deterministic", "membership"), ("lazy", "consistent", "membership"),
+            ("revives", "deterministic", "membership"), ("tombstones", "consistent", "updateEqualsRebuild"),
         ] as [(String, String, String?)])
     func verdict(flaw: String, promise: String, property: String?) throws {
         var survey = RingSurvey(nodes: 4, keys: 1_000, seed: 1)

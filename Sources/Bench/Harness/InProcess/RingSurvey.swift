@@ -76,13 +76,21 @@ struct RingSurvey {
             remove: PlacementMoves(from: before, to: shrunk, leavers: [ids[leaver]].compactMap(\.self)).disruption(
                 keys: keys.count),
             removesAnyNode: leaver == preferred)
+        // A ring may keep a trace of the node that has left, which shows only after the next change.
+        try shrinking.add(newcomer)
+        let regrown = try owners(in: shrinking, among: rest + [newcomer])
         if promise != .deterministic {
             judge("monotoneOnAdd", figures.add, when: "a node joined")
             judge("monotoneOnRemove", figures.remove, when: "a node left")
+            let moves = PlacementMoves(from: shrunk, to: regrown, gainer: ids[newcomer])
+            judge("monotoneOnAdd", moves.disruption(keys: keys.count), when: "a node joined after another had left")
         }
         if promise == .consistent {
             let rebuilt = try owners(in: try ring(of: rest.reversed()), among: rest, isSample: true)
             compare("updateEqualsRebuild", shrunk, rebuilt, "two processes that got the same nodes in another order")
+            try shrinking.add(leaver)
+            let restored = try owners(in: shrinking, among: names, isSample: true)
+            compare("updateEqualsRebuild", grown, restored, "after a node had left and come back to one, two processes")
         }
         judgeMembership(counts, gained: grown.count(by: PlacementNode.numbered(names.count))[first.count])
         return figures
@@ -135,10 +143,13 @@ struct RingSurvey {
         }
     }
 
+    /// A property has one verdict: its first violation, or else its first pass.
     private mutating func add(_ property: String, isBroken: Bool, _ basis: String) {
-        verdicts.append(
-            JudgedProperty(
-                property: property, verdict: isBroken ? .violated(Counterexample(summary: basis)) : .correct,
-                basis: basis))
+        let judged = JudgedProperty(
+            property: property, verdict: isBroken ? .violated(Counterexample(summary: basis)) : .correct, basis: basis)
+        guard let place = verdicts.firstIndex(where: { $0.property == property }) else {
+            return verdicts.append(judged)
+        }
+        if isBroken, verdicts[place].verdict.isCorrect { verdicts[place] = judged }
     }
 }
