@@ -29,6 +29,8 @@ struct FaultPhraseTests {
             ("1s one-way leader>rest for 1s; 3s one-way rest>1", "1 one-way 0>1,2; 2 heal; 3 one-way 0,2>1"),
             ("1s pause leader; 2s kill former leader", "1 pause 0; 2 kill 0"),
             ("1s power-off 1 torn for 1s", "1 power-off 1 torn; 2 restart 1"),
+            ("1s power-off 1 for 1s torn", "1 power-off 1 torn; 2 restart 1"),
+            ("1s partition leader | rest; 2s one-way 1 -> 2", "1 partition 0|rest; 2 one-way 1>2"),
             ("1s kill holder for 1s", "1 kill c0; 2 restart c0"),
         ])
     func expanded(script: String, faults: String) throws { #expect(try written(script) == faults) }

@@ -8,7 +8,8 @@ struct FaultPhrase {
     private static let verbsForSeveral = ["kill", "restart", "pause", "resume", "wipe", "power-off"]
 
     private static let spellings: [(typed: String, meant: String)] = [
-        (", ", ","), ("->", ">"), ("poweroff", "power-off"), ("power off", "power-off"),
+        (", ", ","), ("->", ">"), (" > ", ">"), (" |", "|"), ("| ", "|"), ("poweroff", "power-off"),
+        ("power off", "power-off"),
         ("former leader", FaultResolver.formerLeader), ("old leader", FaultResolver.formerLeader),
     ]
 
@@ -20,6 +21,9 @@ struct FaultPhrase {
     init(_ text: String) throws(FaultTextError) {
         words = Self.spellings.reduce(text) { $0.replacing($1.typed, with: $1.meant) }.split(separator: " ").map(
             String.init)
+        if words.count > 3, words[words.count - 3] == "for", words.last == "torn" {
+            words.insert(words.removeLast(), at: words.count - 2)
+        }
         if words.count > 2, words[words.count - 2] == "for" {
             length = Quantity.duration(words.removeLast())
             words.removeLast()
