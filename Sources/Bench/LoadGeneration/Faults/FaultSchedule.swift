@@ -171,8 +171,11 @@ package struct FaultSchedule {
             guard let failure = target.failure(ofCommand: number) else { continue }
             (records[place].failure, records[place].wasReached) = (failure, false)
         }
-        records += left.map {
-            FaultRecord(fault: $0.text, afterNanoseconds: $0.afterNanoseconds, failure: reasonToEnd)
+        records += left.map { fault in
+            let isPutOff = !followsEvents && lengths.time(of: fault) > fault.afterNanoseconds
+            let cause = isPutOff ? ", since the fault that it ends began late; raise --duration" : ""
+            return FaultRecord(
+                fault: fault.text, afterNanoseconds: fault.afterNanoseconds, failure: reasonToEnd + cause)
         }
         (left, catchUps, electionDeadline, awaitsHolder) = ([], CatchUps(), nil, false)
         return survivors
