@@ -178,7 +178,12 @@ struct Conclusion {
             let isKept = least.row.verdict.isCorrect && !least.row.plan.faults.isEmpty
             return (isKept ? "The promise was kept. " : "") + "\(noun) was \(least.reading.words)."
         }
-        guard known.count > 1 else { return "Only \(labels.list([least.row])) has enough samples of \(figure.noun)." }
+        guard known.count > 1 else {
+            let lacksSamples = contest.rows.contains { figure.reading(of: $0)?.certainty == .tooFewSamples }
+            let only = labels.list([least.row])
+            return lacksSamples
+                ? "Only \(only) has enough samples of \(figure.noun)." : "\(noun) was measured only with \(only)."
+        }
         guard let most = measured.last else { return "Only lower bounds of \(figure.noun) are known." }
         if let bound = bounded.first {
             return
