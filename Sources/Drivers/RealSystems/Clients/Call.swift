@@ -20,6 +20,8 @@ class Pending {
     /// The connection on which an answer is awaited. It is given up at the deadline.
     var connection: Connection?
     var destination = Destination.unsent
+    /// The node whose adapter got the latest request.
+    var adapter: Int?
     /// Whether a request has been sent that may take effect.
     var mayHaveEffect = false
     /// The latest failure that didn't end the work.

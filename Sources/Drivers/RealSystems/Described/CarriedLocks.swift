@@ -6,7 +6,8 @@ import Workload
 
 /// The operations of a lock service, as the requests of a system file. A user asks again while the lock is busy.
 ///
-/// Each acquisition has an owner of its own, so that a late release can't free a later hold.
+/// Each acquisition has an owner of its own, so that a late release can't free a later hold. A release goes to the
+/// adapter that got the acquisition, because a library may know only its own holds.
 final class CarriedLocks {
     private let carrier: any Carrier
     private let servers: DescribedServers
@@ -30,7 +31,9 @@ final class CarriedLocks {
             var request = Request(.acquire, Bytes("lock\(lock)"))
             (request.owner, request.leaseMilliseconds) = (Bytes("u\(user)-\(acquisitions)"), Int(lease))
             call.restart = { [unowned call, self] in acquire(request, for: user, attempt: 0, call) }
-            call.onFailure = { [hub = call.hub, self] in if $0.isUnknown { abandon(Self.release(of: request), hub) } }
+            call.onFailure = { [unowned call, self] failure in
+                if failure.isUnknown { abandon(Self.release(of: request, at: call.adapter), call.hub) }
+            }
             acquire(request, for: user, attempt: 0, call)
         case .release(_, let user, _):
             guard let (request, deaths) = held[user] else { return call.answer(.released(false)) }
@@ -45,11 +48,12 @@ final class CarriedLocks {
         }
     }
 
-    static func release(of acquisition: Request, token: Bytes = Bytes()) -> Request {
+    static func release(of acquisition: Request, token: Bytes = Bytes(), at adapter: Int? = nil) -> Request {
         var request = Request(.release, acquisition.name)
         (request.owner, request.token, request.leaseMilliseconds) = (
             acquisition.owner, token, acquisition.leaseMilliseconds
         )
+        request.adapter = adapter
         return request
     }
 
@@ -65,7 +69,7 @@ final class CarriedLocks {
             guard let number = isFenced ? Self.number(ofToken: token) : 0 else {
                 return carrier.reject(call, .malformed("the token of a grant is no number"))
             }
-            held[user] = (Self.release(of: request, token: token), carrier.seat.deaths)
+            held[user] = (Self.release(of: request, token: token, at: call.adapter), carrier.seat.deaths)
             // The lease began no earlier than the last request.
             let waited = (sent - min(sent, call.started)) / 1_000
             call.answer(.granted(LockGrant(token: number, arrival: 0, waitedMicroseconds: waited)))
@@ -75,8 +79,11 @@ final class CarriedLocks {
     /// Frees a lock that may be held without its user knowing, so that the others needn't wait for the lease.
     private func abandon(_ release: Request, _ hub: ClientHub) {
         guard !release.token.isEmpty || !servers.system.releasesByToken else { return }
+        var attempt = release
         hub.insist(until: MonotonicClock.now() + .milliseconds(UInt64(release.leaseMilliseconds))) { [carrier] work in
-            carrier.send(release, work) { _ in work.finish() }
+            carrier.send(attempt, work) { _ in work.finish() }
+            // The first adapter's node may be down, so the others get every second attempt.
+            attempt.adapter = attempt.adapter == nil ? release.adapter : nil
         }
     }
 }

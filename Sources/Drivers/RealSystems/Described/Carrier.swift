@@ -14,6 +14,8 @@ struct Request {
     var token = Bytes()
     var leaseMilliseconds = 0
     var isRead: Bool
+    /// The node whose adapter should get it, if the client can reach that.
+    var adapter: Int?
 
     init(_ verb: SystemFile.Verb, _ name: Bytes = Bytes(), value: Bytes = Bytes()) {
         (self.verb, self.name, self.value, isRead) = (verb, name, value, verb.number == 0)

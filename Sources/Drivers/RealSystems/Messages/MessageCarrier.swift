@@ -67,10 +67,8 @@ final class MessageCarrier: Connection, Carrier {
 
     func send(_ request: Request, _ work: Pending, then: @escaping (Reply) -> Void) {
         guard !work.isOver, isOpen else { return }
-        // A client's own adapter is on its side of every partition.
-        guard let node = choice.node(forRead: request.isRead) ?? ownAdapter?.node else {
-            return work.fail(NodeChoice.cutOff)
-        }
+        guard let node = node(for: request) else { return work.fail(NodeChoice.cutOff) }
+        if !isNumeric { work.adapter = node }
         do { if channel == nil { try open() } } catch { return work.fail(error) }
         guard let channel else { return }
         lastID += 1
@@ -88,6 +86,12 @@ final class MessageCarrier: Connection, Carrier {
         awaited[id] = Awaited(work: work, verb: request.verb, isRead: isRead, node: node, then: then)
         work.mayHaveEffect = true
         work.giveBack = { [self] in giveUp(id, at: node, isRead: isRead) }
+    }
+
+    /// A client's own adapter is on its side of every partition.
+    private func node(for request: Request) -> Int? {
+        if let wanted = request.adapter, wanted == ownAdapter?.node || !seat.isCut(from: wanted) { return wanted }
+        return choice.node(forRead: request.isRead) ?? ownAdapter?.node
     }
 
     private func giveUp(_ id: Int64, at node: Int, isRead: Bool) {

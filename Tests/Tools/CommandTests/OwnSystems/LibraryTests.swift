@@ -98,6 +98,15 @@ struct LibraryTests {
         #expect(run.result.status == library.status, "\(run.result.testDescription)")
     }
 
+    @Test("a release goes to the adapter that took the lock, although its client has moved on")
+    func sameAdapter() async throws {
+        let run = try await OwnSystem.run(
+            file("lock", "exclusive", way: "remembers", nodes: 2),
+            "--clients 1 --in-flight 3 --hold 20ms --requests 30 --duration 120s --warm-up 0s --timeout 60s")
+        let releases = try #require(run.records.first?.operations.first { $0.kind == "release" })
+        #expect(releases.completed > 0 && releases.errorCount == 0, "\(run.result.testDescription)")
+    }
+
     @Test("a cut of the only node from no one is missed")
     func emptyCut() async throws {
         let run = try await OwnSystem.run(

@@ -9,7 +9,7 @@ import sys
 
 way = os.environ["WAY"]
 accounts, nodes, paid = {}, [], []
-rolled_back = set()
+rolled_back, owners = set(), set()
 REFUSED = {"type": "error", "code": 22}
 FREE = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end return 0"
 
@@ -54,6 +54,8 @@ def is_accepted(line):
 
 
 def release(request):
+    if way == "remembers" and request["owner"] not in owners:
+        return {"type": "error", "code": 13}
     return {} if is_accepted(f'EVAL "{FREE}" 1 {request["lock"]} {request["owner"]}') else {"type": "error", "code": 0}
 
 
@@ -62,6 +64,9 @@ def release_blindly(request):
 
 
 def acquire(request):
+    if way == "remembers" and request["msg_id"] % 5 == 0:
+        return {"type": "error", "code": 11}
+    owners.add(request["owner"])
     if is_accepted("SET {lock} {owner} NX PX {lease_ms}".format(**request)):
         return {}
     release(request)
