@@ -12,16 +12,18 @@ extension KeyValueSource: WriteStakingSource {
         guard kinds.contains("put"), KeyValueNaming.number(.register, place) != nil else { return [] }
         let name = { KeyValueNaming.key($0, place, prefix: options.prefixBytes) }
         let (key, counter, list) = (name(.register), name(.counter), name(.list))
-        let values = (1...4).map { LoadValues(options, users: 0).sample($0 * firstSample + number) }
-        let writes: [(kind: String, key: Bytes, command: KeyValueCommand)] = [
-            ("put", key, .put(key: key, value: values[0])),
-            ("put", key, .put(key: key, value: values[1])),
-            ("cas", key, .compareAndSet(key: key, expected: values[1], value: values[2])),
-            ("delete", key, .delete(key: key)),
-            ("increment", counter, .increment(key: counter, by: 1)),
-            ("append", list, .append(key: list, value: values[3])),
+        let values = (1...5).map { LoadValues(options, users: 0).sample($0 * firstSample + number) }
+        let writes: [(needs: [String], key: Bytes, command: KeyValueCommand)] = [
+            (["put"], key, .put(key: key, value: values[0])),
+            (["put"], key, .put(key: key, value: values[1])),
+            (["cas"], key, .compareAndSet(key: key, expected: values[1], value: values[2])),
+            (["delete"], key, .delete(key: key)),
+            // Without deletes, a system file needn't be able to create a key by a cas.
+            (["cas", "delete"], key, .compareAndSet(key: key, expected: nil, value: values[3])),
+            (["increment"], counter, .increment(key: counter, by: 1)),
+            (["append"], list, .append(key: list, value: values[4])),
         ]
-        return writes.filter { kinds.contains($0.kind) }.map {
+        return writes.filter { $0.needs.allSatisfy(kinds.contains) }.map {
             ($0.command, .get(key: $0.key), .delete(key: $0.key), "echo DEL \($0.key.text)")
         }
     }

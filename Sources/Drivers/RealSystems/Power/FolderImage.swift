@@ -39,6 +39,8 @@ struct FolderImage: Sendable {
     private var everSynced: Set<FileID> = []
     /// The latest change of each folder at the time of the copy.
     private var folderTimes: [String: Int] = [:]
+    /// The same for the files that the latest syncs have covered.
+    private var syncedTimes: [String: Int] = [:]
     private var entries = 0
     private var bytes = 0
 
@@ -61,6 +63,14 @@ struct FolderImage: Sendable {
 
     /// The image at the member's death. A write to a kept file is a sync, so it may have made names durable.
     func atDeath() throws -> FolderImage { kept.isEmpty ? self : try advanced(bySyncsOf: []) }
+
+    /// Whether a file has been written since the latest syncs covered it.
+    var hasWriteAfterSync: Bool {
+        syncedTimes.contains { path, time in
+            var facts = stat()
+            return lstat(folder + path, &facts) == 0 && facts.st_mtim.tv_nsec != time
+        }
+    }
 
     /// Where a file of the image gets its data.
     private enum Content {
@@ -90,6 +100,7 @@ struct FolderImage: Sendable {
 
     private mutating func build(_ content: (FileID, _ birth: Int) -> Content) throws {
         copied = [:]
+        syncedTimes = [:]
         entries = 0
         bytes = 0
         do {
@@ -117,7 +128,9 @@ struct FolderImage: Sendable {
             let birth = cfiles_birth(source)
             copied[FileID(facts)] = (path, birth)
             switch content(FileID(facts), birth) {
-            case .present: try require(cfiles_copy_data(source, target), path)
+            case .present:
+                if generation > 0 { syncedTimes[path] = facts.st_mtim.tv_nsec }
+                try require(cfiles_copy_data(source, target), path)
             case .earlier(let earlier): return try require(link(earlier, target), path)
             case .empty: try require(mknod(target, S_IFREG | 0o600, 0), path)
             }

@@ -66,21 +66,26 @@ extension ManagedCluster {
 
     /// Passes syncs for the time of a step, or until some have passed. An operation may need several, one after the other.
     ///
-    /// A store may forget to sync one kind of write, and the next sync would make up for that. So each kind gets its turn,
-    /// and no sync passes after a write that has ended without one.
+    /// A store may sync one kind of write too early or never, and the next sync would make up for that. So each kind gets
+    /// two turns. No sync passes after a write that has ended without one, or in its second turn has come after it.
     private func passSyncs(of struck: [Int], _ power: PowerSupply, _ stakes: PowerStakes) throws {
-        let start = MonotonicClock.now()
-        var latestPass = start
+        var latestPass = MonotonicClock.now()
+        var turns = StakeTurns(since: latestPass)
         var patience = Patience(nanoseconds: power.stepNanoseconds, isCancelled: isCancelled)
         var rounds = 0
         // Each round visits all files.
         let limit = Patience(nanoseconds: 5 * power.stepNanoseconds)
         while !limit.isOver {
             Pause.milliseconds(2)
-            let waiting = struck.filter { power.state.value.withholdings[$0]?.syncs.isEmpty == false }
+            let held = power.state.value.withholdings
+            let waiting = struck.filter { held[$0]?.syncs.isEmpty == false }
             let sent = stakes.latestOfKinds()
+            let hasEnded = turns.note(sent)
             if !waiting.isEmpty, sent.contains(where: { $0 > latestPass }) { return }
-            if patience.isOver || rounds >= 8, sent.allSatisfy({ $0 > start }) { return }
+            if hasEnded, turns.complete > 0, struck.contains(where: { held[$0]?.image?.hasWriteAfterSync == true }) {
+                return
+            }
+            if patience.isOver || rounds >= 8, sent.isEmpty || turns.complete > 1 { return }
             guard !waiting.isEmpty else { continue }
             for member in waiting { try passSyncs(of: member, power) }
             latestPass = MonotonicClock.now()

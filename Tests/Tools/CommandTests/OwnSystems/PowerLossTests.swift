@@ -20,9 +20,11 @@ struct PowerLossTests {
         #expect(run.result.status == 4, "\(run.result.testDescription)")
     }
 
-    @Test("a store that syncs only new keys loses a staked overwrite")
-    func overwrite() async throws {
-        let run = try await run("new-keys")
+    @Test(
+        "a store that syncs overwrites too early or never loses one",
+        arguments: ["new-keys"] + (Tier.isAll ? ["early-overwrites"] : []))
+    func overwrite(way: String) async throws {
+        let run = try await run(way)
         #expect(run.result.status == 4, "\(run.result.testDescription)")
     }
 

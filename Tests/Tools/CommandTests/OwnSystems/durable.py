@@ -22,7 +22,7 @@ if way == "unused-dsync":
 
 
 def append(line, is_new):
-    if way == "too-early":
+    if way == "too-early" or (way == "early-overwrites" and not is_new):
         os.fdatasync(log)
     if memory:
         memory[end : end + len(line)] = line
@@ -31,7 +31,7 @@ def append(line, is_new):
             os.pwrite(file.fileno(), line, end)
     else:
         os.pwritev(log, [line], end, os.RWF_DSYNC if way == "flagged" else 0)
-    if way == "fsync" or (way == "new-keys" and is_new):
+    if way == "fsync" or (way in ("new-keys", "early-overwrites") and is_new):
         os.fdatasync(log)
     elif way == "other-file":
         os.fsync(other)
