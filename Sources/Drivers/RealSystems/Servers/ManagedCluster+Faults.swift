@@ -102,7 +102,7 @@ extension ManagedCluster {
         if let pair = seen.bypass { return words(onBypass: pair) }
         guard isUsersOwn else { return nil }
         guard impairsMembers else {
-            return seen.hasIdleCut ? "the adapters that were cut off didn't use $ADDRESS or $ADDRESSES" : nil
+            return seen.hasIdleCut ? "no adapter that was cut off dialled its $ADDRESSES meanwhile" : nil
         }
         guard !seen.linksMembers else {
             return seen.hasIdleCut ? "a cut separated only nodes that sent each other nothing" : nil

@@ -54,13 +54,13 @@ struct MemberSockets {
 
     func member(withInode inode: String) -> Int? { members["socket:[\(inode)]"] }
 
-    /// Two members that are connected with nothing between them; nil if there are none.
-    var directPair: (Int, Int)? {
+    /// The members that are connected with nothing between them, in both orders.
+    var directPairs: [(Int, Int)] {
         let sockets = established
         let ends = Dictionary(sockets.map { ([$0.local, $0.remote], $0.member) }) { first, _ in first }
-        return sockets.lazy.compactMap { socket in
+        return sockets.compactMap { socket in
             ends[[socket.remote, socket.local]].flatMap { $0 == socket.member ? nil : (socket.member, $0) }
-        }.first
+        }
     }
 
     private var established: [Entry] { sockets(inState: "01") }

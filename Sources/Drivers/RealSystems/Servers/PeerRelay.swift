@@ -52,7 +52,15 @@ final class PeerRelay: LinkKeeper, @unchecked Sendable {  // confined to the loo
     /// The links that have ever carried traffic, in both directions.
     private var used: Set<Links.Direction> = []
 
-    private var isCutIdle: Bool { !links.cuts.isEmpty && !used.contains { links.isCut(from: $0.from, to: $0.to) } }
+    /// Whether the present cut has stopped a new connection.
+    private var hasStoppedDial = false
+
+    /// An adapter loses its connections in a cut, so it has to dial again if it uses the relay.
+    private var isCutIdle: Bool {
+        guard !links.cuts.isEmpty else { return false }
+        guard links.cuts.contains(where: { $0.from >= 0 && $0.to >= 0 }) else { return !hasStoppedDial }
+        return !used.contains { links.isCut(from: $0.from, to: $0.to) }
+    }
 
     /// - Parameter processes: returns the processes of each member.
     init(_ layout: Layout, uses: [PortUse], processes: @escaping @Sendable () -> [[pid_t]]) throws {
@@ -87,7 +95,10 @@ final class PeerRelay: LinkKeeper, @unchecked Sendable {  // confined to the loo
         loop.ask { [self] in
             let former = (cuts: links.cuts, isIdle: isCutIdle)
             change(&links)
-            if former.isIdle, !links.cuts.isSuperset(of: former.cuts) { seen.hasIdleCut = true }
+            if !links.cuts.isSuperset(of: former.cuts) {
+                if former.isIdle { seen.hasIdleCut = true }
+                hasStoppedDial = false
+            }
             for pipe in pipes.values {
                 slow(pipe)
                 pump(pipe)
@@ -98,8 +109,21 @@ final class PeerRelay: LinkKeeper, @unchecked Sendable {  // confined to the loo
     var evidence: LinkEvidence? {
         var evidence = loop.ask { [self] in seen }
         if loop.ask({ [self] in isCutIdle }) { evidence.hasIdleCut = true }
-        evidence.bypass = evidence.bypass ?? MemberSockets(of: processes()).directPair
+        evidence.bypass = evidence.bypass ?? MemberSockets(of: processes()).directPairs.first
+        evidence.failure = evidence.failure ?? bypassOfAdapter
         return evidence
+    }
+
+    /// Says that an adapter reaches a member in spite of the present cut; nil if none does.
+    private var bypassOfAdapter: String? {
+        let cuts = loop.ask { [self] in links.cuts }
+        guard cutsAdapters, !cuts.isEmpty else { return nil }
+        var owners = SocketOwners(processes)
+        let direct = owners.directLinks().first { Links.isClient($0.from) && $0.to >= 0 && cuts.contains($0) }
+        return direct.map {
+            "an adapter is connected to node \($0.to) past the relay; it must dial only $ADDRESSES, "
+                + "or the file needs 'network: hosts'"
+        }
     }
 
     private func noteTraffic(from sender: Int, to member: Int) {
@@ -183,6 +207,7 @@ final class PeerRelay: LinkKeeper, @unchecked Sendable {  // confined to the loo
         let pipe = Pipe(channels: [try Channel(fd: socket, loop: loop)], members: [sender, member])
         pipe.channels[0].allowsHalfClose = true
         pipe.isHeldFromStart = links.isCut(from: sender, to: member)
+        if pipe.isHeldFromStart { hasStoppedDial = true }
         pipes[ObjectIdentifier(pipe)] = pipe
         slow(pipe)
         connect(pipe, to: port, until: MonotonicClock.now() + Self.connectNanoseconds)

@@ -44,6 +44,19 @@ struct SocketOwners {
         if let place = find(sockets) { return senders[place].number }
         sockets = MemberSockets(of: senders.map(\.processes))
         if let place = find(sockets) { return senders[place].number }
+        let others = lookAgain()
+        if let place = find(sockets) { return senders[place].number }
+        return find(MemberSockets(of: [[getpid()] + others])) == nil ? Links.stranger : Links.client
+    }
+
+    /// The links on which two members, or an adapter and a member, are connected past the relay.
+    mutating func directLinks() -> [Links.Direction] {
+        _ = lookAgain()
+        return sockets.directPairs.map { Links.Direction(from: senders[$0].number, to: senders[$1].number) }
+    }
+
+    /// Lists the senders and their sockets, and returns the child processes that belong to no member.
+    private mutating func lookAgain() -> Set<pid_t> {
         // The others are listed first, so that a member's new process can't pass for a client.
         let all = ProcessGroup.descendants(of: getpid())
         let members = readProcesses()
@@ -52,8 +65,7 @@ struct SocketOwners {
         }
         senders += members.enumerated().map { ($0, $1) }
         sockets = MemberSockets(of: senders.map(\.processes))
-        if let place = find(sockets) { return senders[place].number }
-        return find(MemberSockets(of: [[getpid()] + others])) == nil ? Links.stranger : Links.client
+        return others
     }
 
     /// The member that listens at an address; nil if none does.

@@ -98,6 +98,15 @@ struct LibraryTests {
         #expect(run.result.status == library.status, "\(run.result.testDescription)")
     }
 
+    @Test("a cut that the library dials past is missed")
+    func bypass() async throws {
+        let run = try await OwnSystem.run(
+            file("lock", "exclusive", way: "direct"),
+            "--clients 2 --think 20ms --duration 1s --warm-up 0s --timeout 5s --fault '100ms partition c0|rest'")
+        let failure = run.records.first?.faults.first?.failure
+        #expect(failure?.contains("$ADDRESSES") == true, "\(run.result.testDescription)")
+    }
+
     @Test("a release goes to the adapter that took the lock, although its client has moved on")
     func sameAdapter() async throws {
         let run = try await OwnSystem.run(

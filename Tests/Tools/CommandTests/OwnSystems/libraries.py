@@ -43,7 +43,10 @@ def transfer(request):
 
 def is_accepted(line):
     answers = []
-    for address in os.environ["ADDRESSES"].split(","):
+    addresses = os.environ["ADDRESSES"]
+    if way == "direct" and len(owners) > 1:
+        addresses = addresses.replace("127.0.0.2", "127.0.0.1")
+    for address in addresses.split(","):
         with contextlib.suppress(OSError), socket.create_connection(tuple(address.split(":")), 0.2) as server:
             server.sendall(line.encode() + b"\r\n")
             if answer := server.makefile().readline().strip():
