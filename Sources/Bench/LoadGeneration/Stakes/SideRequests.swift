@@ -54,7 +54,8 @@ final class SideRequests<ProvidedService: Service> {
         else { return nil }
 
         // A rival that waits through a fault would cost the clients of a built-in system their connections.
-        let mayHaveSplitBrain = plan.isUsersOwn && plan.nodes > 1
+        let cutsClients = plan.faults.contains { $0.separatedClients?.isEmpty == false }
+        let mayHaveSplitBrain = plan.isUsersOwn && (plan.nodes > 1 || cutsClients)
         let rivals = mayHaveSplitBrain ? StakedLocks.rivals(in: plan, among: session.share.clients.count) : []
         return StakedLocks(plan, lockRequests(from: source), rivals: rivals)
     }
