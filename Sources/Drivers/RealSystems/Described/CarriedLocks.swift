@@ -14,6 +14,8 @@ final class CarriedLocks {
     private let isFenced: Bool
     /// The request that releases each user's lock, and the client's deaths before the grant.
     private var held: [UInt32: (release: Request, deaths: Int)] = [:]
+    /// Until when the release of each acquisition in doubt is repeated, by its owner.
+    private var doubted: [Bytes: UInt64] = [:]
     private var acquisitions = 0
     private var random: SeededGenerator
 
@@ -32,7 +34,7 @@ final class CarriedLocks {
             (request.owner, request.leaseMilliseconds) = (Bytes("u\(user)-\(acquisitions)"), Int(lease))
             call.restart = { [unowned call, self] in acquire(request, for: user, attempt: 0, call) }
             call.onFailure = { [unowned call, self] failure in
-                if failure.isUnknown { abandon(Self.release(of: request, at: call.adapter), call.hub) }
+                if failure.isUnknown { abandon(Self.release(of: request, at: call.adapter), call.hub, isHeld: false) }
             }
             acquire(request, for: user, attempt: 0, call)
         case .release(_, let user, _):
@@ -40,7 +42,7 @@ final class CarriedLocks {
             guard deaths == carrier.seat.deaths else {
                 return call.fail(.unknown(.disconnected, "the holder was killed"))
             }
-            call.onFailure = { [hub = call.hub, self] _ in abandon(request, hub) }
+            call.onFailure = { [hub = call.hub, self] _ in abandon(request, hub, isHeld: true) }
             carrier.send(request, call) {
                 if case .done = $0 { call.answer(.released(true)) } else { call.answer(.released(false)) }
             }
@@ -77,11 +79,22 @@ final class CarriedLocks {
     }
 
     /// Frees a lock that may be held without its user knowing, so that the others needn't wait for the lease.
-    private func abandon(_ release: Request, _ hub: ClientHub) {
+    ///
+    /// All acquisitions of a client that is cut off may be in doubt. Only the first few can have reached a server, so
+    /// the others get a single attempt.
+    private func abandon(_ release: Request, _ hub: ClientHub, isHeld: Bool) {
         guard !release.token.isEmpty || !servers.system.releasesByToken else { return }
         var attempt = release
-        hub.insist(until: MonotonicClock.now() + .milliseconds(UInt64(release.leaseMilliseconds))) { [carrier] work in
-            carrier.send(attempt, work) { _ in work.finish() }
+        let now = MonotonicClock.now()
+        doubted = doubted.filter { $0.value > now }
+        let isRepeated = isHeld || doubted.count < 2 * servers.request.plan.inFlight
+        let end = now + (isRepeated ? .milliseconds(UInt64(release.leaseMilliseconds)) : 0)
+        if !isHeld { doubted[release.owner] = end }
+        hub.insist(until: end) { [self] work in
+            carrier.send(attempt, work) { [self] _ in
+                doubted[release.owner] = nil
+                work.finish()
+            }
             // The first adapter's node may be down, so the others get every second attempt.
             attempt.adapter = attempt.adapter == nil ? release.adapter : nil
         }

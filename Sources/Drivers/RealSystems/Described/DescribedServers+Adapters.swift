@@ -38,8 +38,12 @@ extension DescribedServers {
             try check()
             guard !patience.isOver else {
                 let time = Quantity.describe(nanoseconds: system.file.startNanoseconds)
+                let clients = system.clientsWithAdapters(in: request.plan)
+                let crowd =
+                    clients > 1 ? "The faults need adapters for \(clients) clients, so try fewer --clients. " : ""
                 throw LastingTrouble(
-                    started.describe(silent, "didn't answer init within \(time) (start-timeout). \(Self.flushAdvice)"))
+                    started.describe(
+                        silent, "didn't answer init within \(time) (start-timeout). \(crowd)\(Self.flushAdvice)"))
             }
             Pause.milliseconds(10)
         }
