@@ -19,6 +19,7 @@ struct RingSurveyTests {
 
         func add(_ node: String) {
             if flaw == "revives" { members += removed }
+            if flaw == "deaf", !removed.isEmpty { return }
             if flaw == "tombstones", removed.contains(where: { $0.name == node }) { return }
             members.append((node, flaw == "order" ? members.count : flaw == "salted" ? process : 0))
         }
@@ -46,6 +47,7 @@ struct RingSurveyTests {
             ("modulo", "deterministic", nil), ("order", "consistent", "updateEqualsRebuild"), ("order", "minimal", nil),
             ("sticky", "deterministic", "membership"), ("lazy", "consistent", "membership"),
             ("revives", "deterministic", "membership"), ("tombstones", "consistent", "updateEqualsRebuild"),
+            ("tombstones", "minimal", "membership"), ("deaf", "minimal", "membership"),
         ] as [(String, String, String?)])
     func verdict(flaw: String, promise: String, property: String?) throws {
         var survey = RingSurvey(nodes: 4, keys: 1_000, seed: 1)

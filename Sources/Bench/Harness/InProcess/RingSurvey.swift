@@ -79,6 +79,8 @@ struct RingSurvey {
         // A ring may keep a trace of the node that has left, which shows only after the next change.
         try shrinking.add(newcomer)
         let regrown = try owners(in: shrinking, among: rest + [newcomer])
+        try shrinking.add(leaver)
+        let restored = try owners(in: shrinking, among: names, isSample: true)
         if promise != .deterministic {
             judge("monotoneOnAdd", figures.add, when: "a node joined")
             judge("monotoneOnRemove", figures.remove, when: "a node left")
@@ -88,11 +90,12 @@ struct RingSurvey {
         if promise == .consistent {
             let rebuilt = try owners(in: try ring(of: rest.reversed()), among: rest, isSample: true)
             compare("updateEqualsRebuild", shrunk, rebuilt, "two processes that got the same nodes in another order")
-            try shrinking.add(leaver)
-            let restored = try owners(in: shrinking, among: names, isSample: true)
             compare("updateEqualsRebuild", grown, restored, "after a node had left and come back to one, two processes")
         }
-        judgeMembership(counts, gained: grown.count(by: PlacementNode.numbered(names.count))[first.count])
+        let gains = [(grown, newcomer), (regrown, newcomer), (restored, leaver)].map { owners, joiner in
+            owners.ids.count { $0 == ids[joiner] }
+        }
+        judgeMembership(counts, gained: gains.min() ?? 0)
         return figures
     }
 
@@ -136,7 +139,7 @@ struct RingSurvey {
                 "a key was placed on \(String(stranger.prefix(60)).debugDescription), which was no member then")
         } else if gained == 0 || 2 * used <= counts.count {
             let reason =
-                gained == 0 ? "the node that joined got no key" : "only \(used) of \(counts.count) nodes got a key"
+                gained == 0 ? "a node that joined got no key" : "only \(used) of \(counts.count) nodes got a key"
             verdicts.append(JudgedProperty(property: "membership", verdict: .unknown(reason: reason), basis: reason))
         } else {
             add("membership", isBroken: false, "\(lookups) lookups named a member")
