@@ -46,9 +46,14 @@ final class CarriedStore {
         carrier.send(request, call) { [self] reply in
             if case .done = reply { return call.answer(.integer(1)) }
             // The history knows only that a compare-and-set has failed.
-            if reply == .missing, servers.keepsKeys { servers.evidence.noteAbsence(of: servers.name(ofKey: key)) }
+            if reply == .missing, mustExist(key) { servers.evidence.noteAbsence(of: servers.name(ofKey: key)) }
             expected == nil && reply == .missing ? refuse("a first write", call) : call.answer(.integer(0))
         }
+    }
+
+    /// The keys of stakes follow the load's, and their first write may have failed.
+    private func mustExist(_ key: Bytes) -> Bool {
+        servers.keepsKeys && servers.number(ofKey: servers.name(ofKey: key)) < servers.request.plan.workload.keyCount
     }
 
     private func refuse(_ request: String, _ call: Pending) {

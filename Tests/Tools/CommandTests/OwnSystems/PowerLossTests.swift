@@ -38,6 +38,14 @@ struct PowerLossTests {
         #expect(!record.verdict.isViolated && record.happenedFaults.count == 2, "\(run.result.testDescription)")
     }
 
+    @Test("a staked cas may miss a key whose writes have failed")
+    func failedStakes() async throws {
+        let run = try await OwnSystem(client: .adapter, lie: "full").run(
+            "--clients 2 --think 5ms --warm-up 0s --duration 1s --key-count 4 --mix get=40,put=30,cas=30 "
+                + "--fault '200ms power-off all'")
+        #expect(run.records.first?.verdict.isViolated == false, "\(run.result.testDescription)")
+    }
+
     @Test("data outside the node's folder makes the fault missed, by its name")
     func outside() async throws {
         let run = try await run("outside")

@@ -69,6 +69,8 @@ def serve_store(kind, key, request):
             return error(20)
         if values.get(key) != request["from"] and not lies("blind-cas", key):
             return error(20 if lies("absent-cas", key) else 22)
+    if LIE == "full" and re.search(r"k1(0[5-9]|[1-9]\d)$", str(key)):
+        return error(13)
     value = request["to" if kind == "cas" else "value"]
     if (str(key).endswith("k7") and is_stuck(key, "deaf")) or (key in values and lies("lost-write", key)):
         return {}
