@@ -186,16 +186,24 @@ struct ThreadLockTrialTests {
         #expect(try #require(pace) > 0)
     }
 
-    @Test("a window can be a duration, and critical sections can touch many lines", arguments: [1, 2, 4, 9])
-    func timedWindow(lines: Int) throws {
+    /// On a busy machine, no thread may run within so short a window.
+    @Test("a window can be a duration")
+    func timedWindow() throws {
         let load = ThreadLockLoad(
-            threads: 3, warmUp: .nanoseconds(1_000_000), window: .nanoseconds(20_000_000), auditedAcquisitions: 0,
+            threads: 3, warmUp: .nanoseconds(1_000_000), window: .nanoseconds(20_000_000), auditedAcquisitions: 0)
+        let result = try run("seqlock", load)
+        #expect(result.order == nil)
+        #expect(result.windowNanoseconds >= 20_000_000)
+    }
+
+    @Test("critical sections can touch many lines", arguments: [1, 2, 4, 9])
+    func manyLines(lines: Int) throws {
+        let load = ThreadLockLoad(
+            threads: 3, warmUp: .acquisitions(200), window: .acquisitions(100_000), auditedAcquisitions: 0,
             behaviour: ThreadBehaviour(criticalSectionNanoseconds: 0, thinkNanoseconds: 0, readShare: 0.1),
             sharedCacheLines: lines, pinsThreads: true)
         let result = try run("seqlock", load)
         #expect(result.exclusion.isUpheld)
-        #expect(result.order == nil)
-        #expect(result.windowNanoseconds >= 20_000_000)
         #expect(result.acquisitions > 0)
         #expect(result.threads.allSatisfy { $0.pinnedProcessor != nil })
         #expect(result.threads.reduce(0) { $0 + $1.userCPUNanoseconds + $1.systemCPUNanoseconds } > 0)
