@@ -377,7 +377,7 @@ extension BankJudge: DoubtingJudge {
     package var warningOfUntested: String? {
         let tries = refusals.secondTries
         guard tries.haveBegun else { return nil }
-        let reason = funds.gap ?? tries.lures.quota.shortfall(under: promise)
+        let reason = funds.gap ?? tries.lures.quota.shortfall(under: promise) ?? funds.blindSpot
         return reason.map { "no-overdraft, because \($0)" }
     }
 

@@ -80,6 +80,14 @@ struct FundsEvidence: Sendable {
         return "it can't be tested how a transfer without a definite answer is undone, and the load had \(unanswered)"
     }
 
+    /// Says why no history can confirm the property; nil if one can.
+    ///
+    /// A saga may take a payee's spent money back by force, and give it again when it tries once more. Or later income
+    /// may cover the debt. Its answers are then those of a saga that has waited.
+    var blindSpot: String? {
+        floors == nil ? nil : "a saga can overdraw an account for a moment without any client seeing it; none saw that"
+    }
+
     /// The verdict on `no-overdraft`; nil if the run hasn't tested it.
     ///
     /// - Parameters:
@@ -112,7 +120,7 @@ struct FundsEvidence: Sendable {
                     + "have overdrawn it; with a larger --key-count, such as 1000, fewer accounts run empty")
         } else if let doubtOfRelays {
             verdict = .unknown(reason: doubtOfRelays)
-        } else if gap == nil, hasCommitted, !hasUntestedAborts {
+        } else if gap == nil, blindSpot == nil, hasCommitted, !hasUntestedAborts {
             verdict = .correct
         } else {
             return nil

@@ -66,7 +66,7 @@ struct BankCeilingTests {
         }
         pay(BankOperation.amountLimit, from: 0, .aborted, at: 1)
         pay(1, from: 1, .committed, at: 2)
-        #expect(funds.verdict(final: [0, 100], late: nil, trustsAnswers: true)?.verdict == .correct)
+        #expect(funds.gap == nil)
         pay(20, from: 1, .indeterminate, at: 3)
         pay(20, from: 0, .committed, at: 60)
         #expect(funds.verdict(final: [0, 100], late: nil, trustsAnswers: true)?.verdict.word == expected)

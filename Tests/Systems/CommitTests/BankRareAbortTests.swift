@@ -60,11 +60,14 @@ struct BankRareAbortTests {
         #expect(example?.verdict.counterexample?.summary.contains("after the load") == true)
     }
 
-    @Test("an honest saga passes if its aborts come again")
+    @Test("an honest saga passes if its aborts come again, but only an atomic bank gets no-overdraft")
     func honest() throws {
         let judge = try judge(period: 30)
-        #expect(words(judge) == ["compensated correct", "no-overdraft correct"])
-        #expect(judge.warningOfUntested == nil)
+        #expect(words(judge) == ["compensated correct"])
+        #expect(judge.warningOfUntested?.contains("without any client seeing it") == true)
+        let atomic = try self.judge(period: 30, isSaga: false)
+        #expect(words(atomic) == ["atomic correct", "no-overdraft correct"])
+        #expect(atomic.warningOfUntested == nil)
     }
 
     @Test("a bank that gives no reason for refusing an overdraft is told what isn't confirmed")

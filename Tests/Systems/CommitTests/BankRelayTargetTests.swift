@@ -59,7 +59,7 @@ struct BankRelayTargetTests {
             let aborts = payment.isFundedLure && payment.amount % 5 == 0
             return aborts ? .answered(.aborted(.lockConflict)) : payment.settle(in: &balances)
         }
-        #expect(verdict(judge)?.word == (isSpared ? "unknown" : "correct"))
+        #expect(verdict(judge)?.word == (isSpared ? "unknown" : nil))
     }
 
     @Test("relays to distant accounts are paid back, even without answers")

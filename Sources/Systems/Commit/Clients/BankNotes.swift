@@ -28,7 +28,8 @@ extension SystemNotes {
             """,
             """
             `no-overdraft` is left out unless it is violated, or an `overdraft` was refused for lack of funds and a \
-            transfer committed. With `--connect`, it is also left out if the load's aborts are too rare to test.
+            transfer committed. With `--connect`, it is also left out for a saga, and if the load's aborts are too rare \
+            to test.
             """,
             """
             `true-refusals` appears only if a transfer was refused for an account or for funds that were there. It is \
