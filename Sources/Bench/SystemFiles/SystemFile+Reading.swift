@@ -178,6 +178,9 @@ extension SystemFile {
                 at: top.place(of: "client"))
         }
         client = try client(top)
+        if case .adapter(let command, _) = client, command.contains("sudo "), top["watch-connections"] == nil {
+            watchesConnections = false
+        }
         if top["client"]?.scalar == nil {
             hasSeveralWriters = try top.fields("client", valid: nil)?.word("writers", among: ["one", "all"]).map {
                 $0 == "all"

@@ -18,6 +18,8 @@ extension DescribedServers {
         }
     }
 
+    func watchClients(with filter: CallFilter) { filterOfAdapters.set(filter) }
+
     /// An adapter that needs a leader fails here, and is started again when there is one.
     func startClientsEarly() {
         if (try? startAdapters()) == nil { adapters.set(nil) }
@@ -30,8 +32,8 @@ extension DescribedServers {
         }
         let started = try Adapters(
             command, in: system.file.folder, environments: environments,
-            clients: system.clientsWithAdapters(in: request.plan), hosts: layout?.hostNetwork, request,
-            isOneSocket: isOneSocket)
+            clients: system.clientsWithAdapters(in: request.plan), hosts: layout?.hostNetwork,
+            filter: filterOfAdapters.value, request, isOneSocket: isOneSocket)
         adapters.set(started)
         let patience = Patience(nanoseconds: system.file.startNanoseconds) { [request] in request.isCancelled }
         while let silent = started.firstSilent {

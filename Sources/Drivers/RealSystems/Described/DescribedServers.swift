@@ -36,6 +36,7 @@ final class DescribedServers: ServerGroup {
     /// The network of Maelstrom nodes.
     let nodes: MessageNetwork?
     let adapters = Guarded<Adapters?>(nil)
+    let filterOfAdapters = Guarded<CallFilter?>(nil)
     /// The readings at the start and the end of each window.
     let readings = Guarded<[Reading]>([])
     /// The latest answer about the leader that named no node.

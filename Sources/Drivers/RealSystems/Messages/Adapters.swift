@@ -24,7 +24,7 @@ final class Adapters: @unchecked Sendable {  // only the trial's thread uses the
     ///   - clients: how many have adapters of their own. These have the places after the nodes'.
     init(
         _ command: String, in folder: String, environments: [[String: String]], clients: Int, hosts: NamespaceNetwork?,
-        _ request: DeploymentRequest, isOneSocket: Bool
+        filter: CallFilter?, _ request: DeploymentRequest, isOneSocket: Bool
     ) throws {
         let logs = hosts?.folder ?? request.folder
         try AtomicFile.makeFolder(logs)
@@ -37,10 +37,13 @@ final class Adapters: @unchecked Sendable {  // only the trial's thread uses the
             var environment = environments[place % environments.count]
             environment[Self.marker] = "\(place)"
             let host = hosts?.entry(to: Links.adapter(at: place), naming: [command, folder] + environment.values) ?? []
-            return try network.attach(place, isOneSocket: isOneSocket) {
-                try ProcessGroup(
-                    command, in: folder, output: outputs[place], environment: environment, host: host,
-                    streams: $0)
+            return try network.attach(place, isOneSocket: isOneSocket) { [environment] streams in
+                let start = {
+                    try ProcessGroup(
+                        command, in: folder, output: outputs[place], environment: environment, host: host,
+                        streams: streams)
+                }
+                return try filter?.start(Links.adapter(at: place), start) ?? start()
             }
         }
         for place in 0..<count { groups.append(try start(place)) }

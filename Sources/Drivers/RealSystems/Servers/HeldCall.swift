@@ -4,6 +4,7 @@ import Records
 
 /// A system call of a member, which waits in a ``CallFilter``.
 struct HeldCall: Sendable {
+    /// For an adapter, its number in ``Links``.
     let member: Int
     let listener: Int32
     let facts: cseccomp_call

@@ -58,6 +58,8 @@ final class ManagedCluster: MemberProcesses {
     let brake: SyncBrake?
     let power: PowerSupply?
     let filter: CallFilter?
+    /// Shows the relay where adapters dial; nil unless a cut is meant for them.
+    let filterOfAdapters: CallFilter?
     /// Nil if the members have hosts of their own.
     let ports: ReservedPorts?
     let hosts: NamespaceNetwork?
@@ -121,6 +123,8 @@ final class ManagedCluster: MemberProcesses {
             power, brake, product.watchesConnections && layout.isRelayed ? relay : nil,
         ]
         filter = try CallFilter(watchers.compactMap(\.self), loop: brake?.loop)
+        let watchesAdapters = product.watchesConnections && layout.cutsAdapters
+        filterOfAdapters = try CallFilter([watchesAdapters ? relay : nil].compactMap(\.self), loop: nil)
         // From here on a throw runs `deinit`.
         for member in own { try install(try product.launch(member, in: layout), of: member) }
         try startCluster(own)
@@ -141,6 +145,7 @@ final class ManagedCluster: MemberProcesses {
         letMembersEnd()
         for member in layout.members { kill(member) }
         filter?.stop()
+        filterOfAdapters?.stop()
         links?.stop()
         FileTree.remove(folder)
     }

@@ -52,6 +52,9 @@ final class PeerRelay: LinkKeeper, @unchecked Sendable {  // confined to the loo
     /// The links that have ever carried traffic, in both directions.
     private var used: Set<Links.Direction> = []
 
+    /// The links on which an adapter has ever dialled a member past the relay. It may still use that connection.
+    private var directDials: Set<Links.Direction> = []
+
     /// Whether the present cut has stopped a new connection.
     private var hasStoppedDial = false
 
@@ -99,6 +102,7 @@ final class PeerRelay: LinkKeeper, @unchecked Sendable {  // confined to the loo
                 if former.isIdle { seen.hasIdleCut = true }
                 hasStoppedDial = false
             }
+            checkDirectDials()
             for pipe in pipes.values {
                 slow(pipe)
                 pump(pipe)
@@ -120,10 +124,17 @@ final class PeerRelay: LinkKeeper, @unchecked Sendable {  // confined to the loo
         guard cutsAdapters, !cuts.isEmpty else { return nil }
         var owners = SocketOwners(processes)
         let direct = owners.directLinks().first { Links.isClient($0.from) && $0.to >= 0 && cuts.contains($0) }
-        return direct.map {
-            "an adapter is connected to node \($0.to) past the relay; it must dial only $ADDRESSES, "
-                + "or the file needs 'network: hosts'"
-        }
+        return direct.map(Self.words(onBypass:))
+    }
+
+    private static func words(onBypass link: Links.Direction) -> String {
+        "an adapter has connected to node \(link.to) past the relay; it must dial only $ADDRESSES, "
+            + "or the file needs 'network: hosts'"
+    }
+
+    private func checkDirectDials() {
+        guard let link = directDials.intersection(links.cuts).min(by: { $0.to < $1.to }) else { return }
+        seen.failure = seen.failure ?? Self.words(onBypass: link)
     }
 
     private func noteTraffic(from sender: Int, to member: Int) {
@@ -145,16 +156,21 @@ final class PeerRelay: LinkKeeper, @unchecked Sendable {  // confined to the loo
         return links.isCut(from: sender, to: member) ? nil : links.lag(from: sender, to: member).nanoseconds
     }
 
-    /// Takes note of a connection that a member makes. Short ones never show in a list of sockets.
+    /// Takes note of a connection that a member or an adapter makes. Short ones never show in a list of sockets.
     private func noteDial(by member: Int, to target: sockaddr_in) {
         // The kernel takes 0.0.0.0 for this host.
         guard [inet_addr(Layout.host), 0].contains(target.sin_addr.s_addr) else { return }
         loop.perform { [self] in
-            guard links.isImpaired else { return }
+            guard links.isImpaired || Links.isClient(member) else { return }
             let port = UInt16(bigEndian: target.sin_port)
             if portOwners[port] == nil { portOwners.updateValue(owners.listener(at: target), forKey: port) }
             guard case let other?? = portOwners[port], other != member else { return }
-            if links.isImpaired(between: member, other) { seen.bypass = (member, other) }
+            if Links.isClient(member) {
+                directDials.insert(Links.Direction(from: member, to: other))
+                checkDirectDials()
+            } else if links.isImpaired(between: member, other) {
+                seen.bypass = (member, other)
+            }
         }
     }
 
@@ -294,7 +310,9 @@ extension PeerRelay: CallWatcher {
             return false
         }
         // A member that listens at the address which the others dial gets the one behind the relay.
-        guard isRelay, ports[call.member].contains(target.port), let socket = call.copySocket() else { return false }
+        guard isRelay, call.member >= 0, ports[call.member].contains(target.port), let socket = call.copySocket() else {
+            return false
+        }
         let own = SocketAddress(host: (isMapped ? "::ffff:" : "") + Layout.host, port: target.port)
         let error = own.withSockaddr { bind(socket, $0, $1) } == 0 ? 0 : errno
         Glibc.close(socket)

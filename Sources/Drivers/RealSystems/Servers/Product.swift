@@ -160,6 +160,9 @@ protocol ServerGroup: AnyObject, Sendable {
     /// Sets whether all servers take writes. It is called before ``prepare(_:)``, and never for running servers.
     func setSpread(_ isSpread: Bool)
 
+    /// Takes the filter under which it has to start the processes of clients.
+    func watchClients(with filter: CallFilter)
+
     /// Is called once if a new cluster stays without a leader, which may need a request from a client.
     func startClientsEarly()
 
@@ -181,6 +184,7 @@ extension ServerGroup {
     func check() throws {}
     func redirectClients(_ control: Control) {}
     func observe(_ trial: TrialRecord, _ control: Control) -> ServerObservation { ServerObservation() }
+    func watchClients(with filter: CallFilter) {}
     func startClientsEarly() {}
     func setSpread(_ isSpread: Bool) {}
     func noteWindowEdge() {}

@@ -56,6 +56,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
         }
         if product.portsOnHosts != nil { settings.append("each node has a host of its own") }
         if cluster.layout.certificate != nil { settings.append(TrialRecord.tlsSetting) }
+        if let filter = (cluster as? ManagedCluster)?.filterOfAdapters { servers.watchClients(with: filter) }
         do {
             try waitUntilReady(cluster, isNew: kept == nil)
         } catch {

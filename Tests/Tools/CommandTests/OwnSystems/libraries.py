@@ -46,7 +46,11 @@ def is_accepted(line):
     addresses = os.environ["ADDRESSES"]
     if way == "direct" and len(owners) > 1:
         addresses = addresses.replace("127.0.0.2", "127.0.0.1")
+    if way == "spare-route":
+        addresses += "," + addresses.replace("127.0.0.2", "127.0.0.1")
     for address in addresses.split(","):
+        if way == "spare-route" and answers:
+            break
         with contextlib.suppress(OSError), socket.create_connection(tuple(address.split(":")), 0.2) as server:
             server.sendall(line.encode() + b"\r\n")
             if answer := server.makefile().readline().strip():
