@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <linux/fs.h>
 #include <linux/limits.h>
 #include <string.h>
@@ -20,15 +21,18 @@ static long closing(int first, int second, long result) {
     return result;
 }
 
-static int copy_data(int source, int target) {
-    for (off_t place = lseek(source, 0, SEEK_DATA); place >= 0; place = lseek(source, place, SEEK_DATA)) {
+static int copy_data(int source, int target, off_t start, off_t limit) {
+    for (off_t place = lseek(source, start, SEEK_DATA); place < limit; place = lseek(source, place, SEEK_DATA)) {
+        if (place < 0 && errno != ENXIO) return -1;
+        if (place < 0) break;
         off_t end = lseek(source, place, SEEK_HOLE);
         if (end < 0 || lseek(target, place, SEEK_SET) < 0) return -1;
+        if (end > limit) end = limit;
         while (place < end) {
             if (sendfile(target, source, &place, end - place) <= 0) return -1;
         }
     }
-    return errno == ENXIO ? ftruncate(target, lseek(source, 0, SEEK_END)) : -1;
+    return ftruncate(target, lseek(source, 0, SEEK_END));
 }
 
 int cfiles_copy_data(const char *source, const char *target) {
@@ -37,7 +41,19 @@ int cfiles_copy_data(const char *source, const char *target) {
     // Pages that are read ahead would turn reserved space into data.
     posix_fadvise(from, 0, 0, POSIX_FADV_RANDOM);
     int to = open(target, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    return (int)closing(from, to, to < 0 ? -1 : copy_data(from, to));
+    return (int)closing(from, to, to < 0 ? -1 : copy_data(from, to, 0, LONG_MAX));
+}
+
+int cfiles_copy_part(const char *source, const char *target, long start, long end) {
+    int from = open(source, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+    if (from < 0) return -1;
+    posix_fadvise(from, 0, 0, POSIX_FADV_RANDOM);
+    int to = open(target, O_WRONLY | O_NOFOLLOW | O_CLOEXEC);
+    // The old bytes must go even where the source has a hole.
+    if (to < 0 || fallocate(to, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, start, end - start) != 0) {
+        return (int)closing(from, to, -1);
+    }
+    return (int)closing(from, to, copy_data(from, to, start, end));
 }
 
 int cfiles_copy_attributes(const char *source, const char *target) {

@@ -82,7 +82,8 @@ static inline int cseccomp_watch(unsigned groups) {
 enum cseccomp_kind {
     // fsync and fdatasync.
     CSECCOMP_FSYNC,
-    // msync, sync and syncfs.
+    CSECCOMP_MSYNC,
+    // sync and syncfs.
     CSECCOMP_OTHER_SYNC,
     // A pwritev2 that carries its own sync.
     CSECCOMP_SYNCED_WRITE,
@@ -105,16 +106,19 @@ struct cseccomp_call {
     enum cseccomp_kind kind;
     // The file, the socket, or the folder in which a path begins; negative for the working folder.
     int descriptor;
-    // Where the socket address or the path lies in the thread's memory.
+    // Where the socket address, the path or the range of an msync lies in the thread's memory.
     uint64_t address;
     // The flags of an open, or where they lie.
     uint64_t flags;
+    // The bytes of that range.
+    uint64_t length;
 };
 
 static inline enum cseccomp_kind cseccomp_kind_of(const struct seccomp_data *data) {
     if (data->arch != CSECCOMP_ARCHITECTURE) return CSECCOMP_FOREIGN;
     switch ((uint32_t)data->nr) {
     case SYS_fsync: case SYS_fdatasync: return CSECCOMP_FSYNC;
+    case SYS_msync: return CSECCOMP_MSYNC;
     case SYS_pwritev2: return CSECCOMP_SYNCED_WRITE;
     case SYS_connect: return CSECCOMP_CONNECT;
     case SYS_bind: return CSECCOMP_BIND;
@@ -132,7 +136,11 @@ static inline int cseccomp_next(int listener, struct cseccomp_call *call) {
     if (ioctl(listener, SECCOMP_IOCTL_NOTIF_RECV, &notice) != 0) return -1;
     const __u64 *given = notice.data.args;
     uint32_t number = (uint32_t)notice.data.nr;
-    *call = (struct cseccomp_call){notice.id, notice.pid, cseccomp_kind_of(&notice.data), (int)given[0], given[1], given[2]};
+    *call = (struct cseccomp_call){notice.id, notice.pid, cseccomp_kind_of(&notice.data), (int)given[0], given[1], given[2], 0};
+    if (number == SYS_msync) {
+        call->address = given[0];
+        call->length = given[1];
+    }
     if (number == SYS_open || number == SYS_creat) {
         call->descriptor = -1;
         call->address = given[0];

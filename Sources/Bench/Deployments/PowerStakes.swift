@@ -1,14 +1,28 @@
+import LoadGeneration
+
 /// The load's part in a `power-off`.
 package struct PowerStakes {
     /// Puts the promise at stake. It is called several times while nothing becomes durable.
     package let place: () -> Void
-    /// For each kind of write, when the latest that has ended was sent; 0 if none has.
-    ///
-    /// Empty unless all members lose power. The load then waits, and these writes go out one at a time.
-    package let latestOfKinds: () -> [UInt64]
+    /// Nil if the nodes have no load.
+    package let load: (any BlackoutLoad)?
 
-    package init(place: @escaping () -> Void, latestOfKinds: @escaping () -> [UInt64]) {
+    package init(place: @escaping () -> Void, load: (any BlackoutLoad)?) {
         self.place = place
-        self.latestOfKinds = latestOfKinds
+        self.load = load
     }
+}
+
+/// A load that can make one write at a time, before all nodes lose power.
+package protocol BlackoutLoad {
+    /// Makes the users wait, and returns how many writes are needed and how many are possible. If nil, the users go on.
+    func holdUsers() -> ClosedRange<Int>?
+
+    /// Begins the next write.
+    func write()
+
+    /// Nil if the load is lost.
+    var step: BlackoutStep? { get }
+
+    func releaseUsers()
 }

@@ -1,3 +1,4 @@
+import ProtocolKit
 import Workload
 
 /// The steps of a transaction. Every attempt writes values of its own, so that a read names the attempt that it saw.
@@ -85,4 +86,8 @@ extension StoredValue {
     static func sealed(_ balance: Int64, by mark: Int64) -> Int64 {
         balance &<< 16 | (((mark &* 0x2545_F491_4F6C_DD1D) ^ balance) &* 0x2545_F491_4F6C_DD1D) >> 48 & 0xFFFF
     }
+}
+
+extension TransactionPlan: MixedOperation {
+    package var writes: Bool { steps.contains { $0.action != .read } }
 }

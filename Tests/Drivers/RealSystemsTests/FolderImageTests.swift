@@ -19,6 +19,12 @@ final class FolderImageTests {
 
     private func read(_ name: String) -> String? { try? String(contentsOfFile: "\(folder)/\(name)", encoding: .utf8) }
 
+    private func id(_ name: String) -> FolderImage.FileID {
+        var facts = stat()
+        stat("\(folder)/\(name)", &facts)
+        return .init(facts)
+    }
+
     @Test("it undoes later changes, but not those of a kept file, nor any behind a link")
     func restored() throws {
         for name in ["log", "kept", "gone", "../outside"] { try write("old", to: name) }
@@ -61,7 +67,7 @@ final class FolderImageTests {
         rename(folder + "/other", folder + "/moved")
         var synced = stat()
         stat(folder + "/synced", &synced)
-        let image = try first.advanced(bySyncsOf: [.init(synced)])
+        let image = try first.advanced(by: SyncedData(files: [.init(synced)]))
         try write("too late", to: "synced")
         try image.restore()
         #expect(["synced", "other", "moved"].map(read) == ["new", nil, "old"])
@@ -74,10 +80,45 @@ final class FolderImageTests {
         stat(folder + "/kept", &kept)
         let first = try FolderImage(of: folder, keeping: [.init(kept)])
         try write("synced", to: "../draft")
-        let second = try first.advanced(bySyncsOf: nil)
+        let second = try first.advanced(by: SyncedData(isAll: true))
         rename(root + "/draft", folder + "/snapshot")
         try second.atDeath().restore()
         #expect(read("snapshot") == "synced")
+    }
+
+    @Test("a sync of a range brings in that range alone, also its holes")
+    func range() throws {
+        try write("0123456789", to: "log")
+        let first = try FolderImage(of: folder, keeping: [])
+        try write("abcdef", to: "log")
+        truncate(folder + "/log", 1 << 20)
+        try first.advanced(by: SyncedData(parts: [id("log"): [2..<4, 8..<8_192]])).restore()
+        #expect(read("log") == "01cd4567" + String(repeating: "\0", count: 1 << 20 - 8))
+    }
+
+    @Test("a new file has data only if a sync may have covered it")
+    func unsynced() throws {
+        var ledger = SyncLedger(since: SyncLedger.now - 1_000_000_000)
+        for name in ["synced", "snapshot"] { try write("new", to: name) }
+        ledger.note(syncOf: id("synced"), at: SyncLedger.now)
+        try FolderImage(of: folder, keeping: [], after: ledger).restore()
+        #expect(["synced", "snapshot"].map(read) == ["new", ""])
+    }
+
+    @Test("a file counts as synced if it is older than the ledger, than a sync of all files, or than 30 s")
+    func ledger() {
+        let second = 1_000_000_000
+        let file = id("")
+        var ledger = SyncLedger(since: 10 * second)
+        let unsynced = { (ledger: SyncLedger, now: Int) in
+            [9, 11, 21, 31].filter { ledger.isUnsynced(file, bornAt: $0 * second, at: now * second) }
+        }
+        #expect(unsynced(ledger, 35) == [11, 21, 31])
+        #expect(unsynced(ledger, 45) == [21, 31])
+        ledger.note(syncOf: file, at: 15 * second)
+        #expect(unsynced(ledger, 35) == [21, 31])
+        ledger.note(syncOf: nil, at: 20 * second)
+        #expect(unsynced(ledger, 35) == [31])
     }
 
     @Test("a file that was truncated isn't torn")

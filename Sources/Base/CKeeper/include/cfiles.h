@@ -3,6 +3,9 @@
 // Copies a regular file to a new one, without its holes. `cp` would also copy space that is only reserved.
 int cfiles_copy_data(const char *source, const char *target);
 
+// Gives an older copy the size of a regular file, and its bytes from `start` up to `end`.
+int cfiles_copy_part(const char *source, const char *target, long start, long end);
+
 // Gives a file or folder the owner, mode, times and extended attributes of another.
 int cfiles_copy_attributes(const char *source, const char *target);
 

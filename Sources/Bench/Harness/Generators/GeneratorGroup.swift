@@ -66,6 +66,9 @@ package final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind 
             interruption.request()
             for session in sessions { session.interrupt() }
         case .stake(let fault): for session in sessions(first: true) { session.stake(before: fault) }
+        case .beginBlackout: for session in sessions { session.beginBlackout() }
+        case .writeInBlackout: for session in sessions(first: true) { session.writeInBlackout() }
+        case .endBlackout: for session in sessions { session.endBlackout() }
         case .strike(let text): for session in sessions { session.strike(try Fault(parsing: text)) }
         case .beginPeriod(let text): for session in sessions { session.beginPeriod(since: text) }
         case .pauseHolder: for session in sessions(first: true) { session.pauseHolder() }

@@ -12,6 +12,10 @@ package enum LoadOrder: Sendable, Codable {
     case interrupt
     /// Puts the promise at stake in the fault with this position in the plan.
     case stake(before: Int)
+    /// The next three are for the time in which all nodes are about to lose power.
+    case beginBlackout
+    case writeInBlackout
+    case endBlackout
     /// A fault, as text.
     case strike(String)
     /// A user's command has been started; the text is its fault's.

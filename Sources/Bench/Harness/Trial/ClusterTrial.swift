@@ -243,7 +243,7 @@ extension ClusterTrial {
     private func injectFaults(from start: UInt64) {
         let target = DeployedTarget(
             deployment: deployment, waitForEnd: load.waitForWindowEnd, pauseHolder: load.pauseHolder, stake: load.stake,
-            latestStakes: { [load] in load.status().latestStakes },
+            load: load,
             hasServedWrite: { [load] in load.status().isServing }, endWindow: { [load] in load.tell(.pause(at: 0)) },
             drill: Drill(in: folder, on: deployment, isPrivate: plan.subject.startsNodes, environment.interruption)
         ) { [self] text, fault in

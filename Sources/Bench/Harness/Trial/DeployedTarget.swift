@@ -1,3 +1,4 @@
+import Deployments
 import LoadGeneration
 import Measurement
 import ProtocolKit
@@ -11,7 +12,7 @@ struct DeployedTarget: FaultTarget {
     /// Waits until a client that holds a lock has been paused; nil if the window ends first.
     let pauseHolder: () -> LoadStatus.Holder?
     let stake: (_ fault: Int) -> Void
-    var latestStakes: () -> [UInt64] = { [] }
+    var load: (any BlackoutLoad)?
     let hasServedWrite: () -> Bool
     let endWindow: () -> Void
     let drill: Drill
@@ -77,7 +78,7 @@ struct DeployedTarget: FaultTarget {
 
     func cutPower(_ fault: Fault, number: Int, along others: [NodeID]) throws {
         strike("\(fault)", fault)
-        let stakes = PowerStakes(place: { stake(number) }, latestOfKinds: latestStakes)
+        let stakes = PowerStakes(place: { stake(number) }, load: load)
         try deployment.abilities.withholdSyncs?(fault.nodes + others, stakes)
         try deployment.apply(fault)
     }

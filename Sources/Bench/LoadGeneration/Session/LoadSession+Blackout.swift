@@ -2,43 +2,92 @@ import Measurement
 import ProtocolKit
 import Records
 
-// A store that syncs in the wrong order loses only its very last write when all nodes lose power. The load would
-// overwrite that key as often as read it. So the users wait while syncs still pass, and only staked keys are written.
+/// The state of the latest write that a ``Blackout`` has asked for.
+package enum BlackoutStep: Sendable, Codable {
+    case underWay
+    case written
+    /// Other requests have ended in its place, which make room for the next write.
+    case prepared
+}
+
+/// The load while all nodes are about to lose power.
+///
+/// Any sync makes up for an earlier write that lacked one. So the users wait, and writes go out one at a time. These
+/// are ``Stakes`` if the service has any, and otherwise the users' own.
+struct Blackout {
+    /// The users that wait.
+    var held: [LoadMachine.Attempt] = []
+    var step: BlackoutStep?
+    /// Whether the users are to make that write, and the one whose operation is under way.
+    var wantsUser = false
+    var single: (user: Int, writes: Bool)?
+}
+
 extension LoadSession {
-    /// The users go on after this time even if the fault has failed.
-    private static let longestHold = UInt64.seconds(2)
+    private static let writesOfUsers = 8...200
 
-    /// Begins the wait, if the fault at this position is the first of those that cut the power of all nodes.
-    func holdUsers(ifBlackoutAt number: Int) {
-        let time = plan.faults[number].afterNanoseconds
-        let losses = plan.faults[number...].prefix { $0.afterNanoseconds == time && $0.form?.powerLoss != nil }
-        guard losses.count >= plan.nodes, heldUsers == nil, stakes?.placeOneMore(then: continueStaking) == true else {
-            return
-        }
-        heldUsers = []
-        holds += 1
-        let serial = holds
-        loop.alarms.set(at: MonotonicClock.now() + Self.longestHold) { [unowned self] _ in
-            // A later blackout has a wait of its own.
-            if holds == serial { releaseUsers() }
-        }
+    /// How many writes a blackout needs, and how many it may have; nil if this generator makes none.
+    var blackoutWrites: ClosedRange<Int>? {
+        guard blackout != nil, share.generator == 0 else { return nil }
+        if let stakes { return stakes.blackoutWrites }
+        // A user's hold of a lock is too short to show its loss.
+        return load.recorder.kinds.contains(where: \.isFollowUp) ? nil : Self.writesOfUsers
     }
 
-    private func continueStaking() {
-        loop.alarms.set(at: MonotonicClock.now() + .milliseconds(20)) { [unowned self] _ in
-            if heldUsers != nil, stakes?.placeOneMore(then: continueStaking) != true { releaseUsers() }
-        }
-    }
-
-    /// Whether the fault should wait for operations of the load that are still under way.
+    /// Whether operations of the load are still under way, although the users are to wait.
     var isDrainingUsers: Bool {
-        guard let heldUsers, let stakedFault, MonotonicClock.now() < stakedFault.time + Self.longestHold / 8 else {
-            return false
-        }
-        return load.users.count(where: \.isBusy) > heldUsers.count
+        guard let blackout else { return false }
+        return load.users.count(where: \.isBusy) > blackout.held.count
     }
 
-    func releaseUsers() {
-        for attempt in heldUsers.take() ?? [] { calls.send(attempt, MonotonicClock.now(), self) }
+    package func beginBlackout() {
+        loop.perform { [self] in blackout = blackout ?? Blackout() }
+    }
+
+    package func writeInBlackout() {
+        loop.perform { [self] in
+            guard blackout != nil else { return }
+            blackout?.step = .underWay
+            if let stakes { return stakes.placeOneMore { [unowned self] in blackout?.step = $0 } }
+            blackout?.wantsUser = true
+            sendNextUser()
+        }
+    }
+
+    package func endBlackout() {
+        loop.perform { [self] in
+            for attempt in blackout.take()?.held ?? [] { calls.send(attempt, MonotonicClock.now(), self) }
+        }
+    }
+
+    /// Whether a user has to keep its operation for now.
+    func holdsInBlackout(_ user: Int, kind: Int, operation: Any) -> Bool {
+        // A lock would expire while its holder waits.
+        if load.recorder.kinds[kind].isFollowUp { return false }
+        guard blackout?.wantsUser == true, blackout?.single == nil else {
+            blackout?.held.append(LoadMachine.Attempt(user: user, origin: .retry))
+            return true
+        }
+        let writes = (operation as? any MixedOperation)?.writes ?? !load.readingKinds.contains(kind)
+        blackout?.single = (user, writes)
+        return false
+    }
+
+    func noteEndInBlackout(of user: Int, _ ending: Ending) {
+        guard let single = blackout?.single, single.user == user else { return }
+        blackout?.single = nil
+        guard single.writes, case .answered = ending else {
+            // The user's own bookkeeping comes first.
+            return loop.alarms.set(at: MonotonicClock.now()) { [unowned self] _ in sendNextUser() }
+        }
+        blackout?.wantsUser = false
+        blackout?.step = .written
+    }
+
+    private func sendNextUser() {
+        guard blackout?.wantsUser == true, blackout?.single == nil, blackout?.held.isEmpty == false,
+            let attempt = blackout?.held.removeFirst()
+        else { return }
+        calls.send(attempt, MonotonicClock.now(), self)
     }
 }

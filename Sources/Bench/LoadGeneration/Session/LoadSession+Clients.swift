@@ -6,7 +6,6 @@ import ProtocolKit
 extension LoadSession {
     /// Whether a user's client is stopped. If so, the user sends the operation that it has kept once the client runs.
     func holdsBack(_ user: Int, kind: Int, at now: UInt64) -> Bool {
-        if heldUsers?.append(LoadMachine.Attempt(user: user, origin: .retry)) != nil { return true }
         let client = load.users[user].client
         if awaitsHolder, load.recorder.kinds[kind].isFollowUp, isRunning(client: client) {
             (awaitsHolder, pausedHolder) = (false, .init(client: share.clients.lowerBound + client, time: now))

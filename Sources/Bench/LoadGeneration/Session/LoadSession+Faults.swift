@@ -42,12 +42,7 @@ extension LoadSession {
 
     /// Puts the promise at stake in a fault that is about to strike, by its position in the plan.
     package func stake(before fault: Int) {
-        loop.perform { [self] in
-            let isAgain = stakedFault?.number == fault
-            stakedFault = (fault, MonotonicClock.now())
-            stakes?.place(before: fault, at: MonotonicClock.now())
-            if isAgain { releaseUsers() } else { holdUsers(ifBlackoutAt: fault) }
-        }
+        loop.perform { [self] in stakes?.place(before: fault, at: MonotonicClock.now()) }
     }
 
     private func side(ofClient client: Int) -> Int { load.recorder.availability?.side(ofClient: client) ?? 0 }
@@ -65,7 +60,7 @@ extension LoadSession {
         guard phase <= .window else { return probes = [:] }
         loop.alarms.set(at: now + OutageProbes.tickNanoseconds) { [unowned self] in probe(at: $0) }
         // A probe is a write that no judge sees.
-        for side in probes.keys where heldUsers == nil {
+        for side in probes.keys where blackout == nil {
             let own = load.users.lazy.filter { self.side(ofClient: $0.client) == side }
             // An idle user's next operation is a probe by itself.
             guard own.allSatisfy(\.isBusy), let latest = own.map(\.sent).max(),
@@ -86,7 +81,6 @@ extension LoadSession {
         loop.perform { [self] in
             awaitsHolder = false
             heal()
-            releaseUsers()
             reviveClients()
         }
     }

@@ -27,11 +27,8 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
     var stakes: (any Stakes)?
     /// Nil unless a fault pauses the holder of a user's own lock.
     var lateRelease: LateRelease?
-    /// The position of the latest fault that has asked for stakes, and when it has.
-    var stakedFault: (number: Int, time: UInt64)?
-    /// The users that wait before a loss of power; nil at other times.
-    var heldUsers: [LoadMachine.Attempt]?
-    var holds = 0
+    /// Nil unless all nodes are about to lose power.
+    var blackout: Blackout?
     /// When each fault struck.
     var strikes: [UInt64] = []
     var isInterrupted = false

@@ -46,8 +46,10 @@ package struct LoadStatus: Sendable, Codable {
     package var knowsWrites = true
     /// Whether the next fault should wait for its stake.
     package var isStaking = false
-    /// See ``Stakes/latestOfKinds``.
-    package var latestStakes: [UInt64] = []
+    /// The next three are for a ``Blackout``.
+    package var isDrainingUsers = false
+    package var blackoutStep: BlackoutStep?
+    package var blackoutWrites: ClosedRange<Int>?
     /// See ``Stakes/heldAcross``.
     package var heldAcross: Set<Int>?
     package var divergence: String?
@@ -75,7 +77,9 @@ package struct LoadStatus: Sendable, Codable {
         malformedAnswers += other.malformedAnswers
         knowsWrites = knowsWrites && other.knowsWrites
         isStaking = isStaking || other.isStaking
-        latestStakes += other.latestStakes
+        isDrainingUsers = isDrainingUsers || other.isDrainingUsers
+        blackoutStep = blackoutStep ?? other.blackoutStep
+        blackoutWrites = blackoutWrites ?? other.blackoutWrites
         isServing = isServing || other.isServing
         heldAcross = heldAcross ?? other.heldAcross
         divergence = divergence ?? other.divergence
@@ -144,8 +148,8 @@ extension LoadSession {
             hasFinalReads: hasFinalReads, lacksRewrites: lacksRewrites,
             malformedAnswers: malformedAnswers + unreadAnswers,
             knowsWrites: service.knowsWrites,
-            isStaking: stakes?.isPlacing(at: MonotonicClock.now()) == true || isDrainingUsers,
-            latestStakes: heldUsers == nil ? [] : stakes?.latestOfKinds ?? [],
+            isStaking: stakes?.isPlacing(at: MonotonicClock.now()) == true, isDrainingUsers: isDrainingUsers,
+            blackoutStep: blackout?.step, blackoutWrites: blackoutWrites,
             heldAcross: stakes?.heldAcross, divergence: divergence, overtime: recorder.overtime ?? [:],
             isServing: recorder.availability?.isServing == true,
             plansSecondTries: phase == .rest && sendsSecondTries && service.doubtingJudge != nil,

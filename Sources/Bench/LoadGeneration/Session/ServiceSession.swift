@@ -175,6 +175,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         if keepsOperations {
             pending[user].kept = (copy operation, note)
             if session.holdsBack(user, kind: kind, at: now) { return }
+            if session.blackout != nil, session.holdsInBlackout(user, kind: kind, operation: copy operation) { return }
         }
         session.load.noteSent(by: user, kind: kind, at: now)
         work[Int(places[user])].note = note
@@ -196,7 +197,10 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         }
         work[place].note = nil
         let ending = ProvidedService.ending(of: completion)
-        if keepsOperations, session.load.retries(user, after: ending, at: now) { return }
+        if keepsOperations {
+            session.noteEndInBlackout(of: user, ending)
+            if session.load.retries(user, after: ending, at: now) { return }
+        }
         let own = session.load.users[user]
         if let reading = raceReach?.readingKind, own.kind != reading, case .answered = completion {
             raceReach?.noteWriteOfLoad(at: Int(answerSource.node))

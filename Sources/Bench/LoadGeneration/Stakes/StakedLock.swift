@@ -46,6 +46,7 @@ final class StakedLock {
     var client = 0
     /// The clients that ask for it as soon as it is held.
     var firstRivals: [Int] = []
+    var onGrant: () -> Void = {}
     private var acquisitions = 0
     private var releases = 0
     /// Whether the rival may be about to get the released lock. A hold is judged only with its release.
@@ -107,7 +108,15 @@ final class StakedLock {
             addRivals(firstRivals)
             requests.setAlarm(max(now, sent + lease / 5 * 3)) { self.challenge(at: $0) }
             requests.setAlarm(max(now, sent + lease)) { _ in self.expire() }
+            onGrant()
         }
+    }
+
+    /// Releases it untested, unless a rival has begun to ask.
+    func withdraw(then done: @escaping () -> Void) {
+        guard state == .held, let release = release.take() else { return done() }
+        state = .released
+        send(release) { _ in done() }
     }
 
     /// Lets the rival ask now, and gives up at a time.

@@ -1,3 +1,4 @@
+import Measurement
 import ProtocolKit
 import Records
 
@@ -16,6 +17,9 @@ final class StakedLocks: Stakes {
     /// The clients that ask for a held lock from a fault on. A node may grant it while it is cut off, or once it is back.
     private let rivals: [Int]
     private var all: [StakedLock] = []
+    /// Those that the present blackout has taken, and how often it has released them.
+    private var ofBlackout: [StakedLock] = []
+    private var withdrawals = 0
     private var comingFault: (number: Int, time: UInt64)?
     private var deadline: UInt64 = 0
     private var latestFault: Int?
@@ -38,6 +42,7 @@ final class StakedLocks: Stakes {
 
     func place(before fault: Int, at now: UInt64) {
         comingFault = (fault, now)
+        ofBlackout = []
         let lease = plan.workload.leaseNanoseconds
         // A fault that asks again has begun to take effect, and an older lock may be safe from it.
         let isAgain = fault == latestFault
@@ -50,9 +55,32 @@ final class StakedLocks: Stakes {
         lock.take(at: now, until: deadline)
     }
 
-    /// Only a few locks can be staked at a time.
-    func placeOneMore(then done: @escaping () -> Void) -> Bool { false }
-    var latestOfKinds: [UInt64] { [] }
+    var blackoutWrites: ClosedRange<Int>? { 4...200 }
+
+    /// Only a few locks can be staked at a time, so earlier ones of a blackout are released.
+    func placeOneMore(then done: @escaping (BlackoutStep) -> Void) {
+        // With a fixed order, a sync that is skipped at a fixed period might always be that of a release.
+        if ofBlackout.count > withdrawals % 3 || (freeSlot == nil && !ofBlackout.isEmpty) {
+            withdrawals += 1
+            return withdrawLocksOfBlackout { done(.prepared) }
+        }
+        guard let slot = freeSlot else { return done(.written) }
+        let now = MonotonicClock.now()
+        let lock = StakedLock(
+            slot: slot, lease: plan.workload.leaseNanoseconds, timeout: plan.timeoutNanoseconds, requests, at: now)
+        lock.onGrant = { done(.written) }
+        all.append(lock)
+        ofBlackout.append(lock)
+        lock.take(at: now, until: now + plan.pace.timeout(Self.wait.later))
+    }
+
+    private func withdrawLocksOfBlackout(then done: @escaping () -> Void) {
+        guard let lock = ofBlackout.popLast() else { return done() }
+        lock.withdraw { [self] in
+            all.removeAll { $0 === lock && lock.isIdle }
+            withdrawLocksOfBlackout(then: done)
+        }
+    }
 
     func isPlacing(at now: UInt64) -> Bool {
         guard let latest = all.last, latest.isWanted else { return false }

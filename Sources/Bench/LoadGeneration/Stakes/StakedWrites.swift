@@ -18,6 +18,8 @@ final class StakedWrites<Operation>: Stakes {
     }
 
     private static var most: Int { 256 }
+    /// The further writes of one ``Blackout``, and of all. The sources have values for 1,000 writes.
+    private static var mostOfBlackouts: (each: Int, all: Int) { (200, 700) }
     /// The time in which a fault takes effect.
     private static var strikeNanoseconds: UInt64 { .milliseconds(50) }
 
@@ -27,7 +29,7 @@ final class StakedWrites<Operation>: Stakes {
     private let series: (_ number: Int) -> [Stake]
     /// The rest of the series that is being placed.
     private var rest: ArraySlice<Stake> = []
-    private(set) var latestOfKinds: [UInt64] = []
+    private var placedInBlackouts = 0
     private let send: Send
     private let waitNanoseconds: UInt64
     /// The time until which the next fault waits for the latest write; 0 once that has ended.
@@ -48,15 +50,16 @@ final class StakedWrites<Operation>: Stakes {
         waitNanoseconds = .milliseconds(20) + 4 * plan.paceOfSurroundings.nanoseconds
     }
 
+    private var hasRoom: Bool { placed.count - placedInBlackouts < Self.most }
+
     private func stake(_ number: Int) -> Stake? { series(number).first }
 
     func place(before fault: Int, at now: UInt64) {
         isThreatened = true
         // A later write of the series would hide the loss of an earlier one.
         rest = []
-        latestOfKinds = []
         // Faults that strike together share a write.
-        guard now > latest + 5 * waitNanoseconds, placed.count < Self.most, let next = stake(placed.count) else {
+        guard now > latest + 5 * waitNanoseconds, hasRoom, let next = stake(placed.count) else {
             return
         }
         placed.append(next)
@@ -66,20 +69,20 @@ final class StakedWrites<Operation>: Stakes {
         send(next.write, placed.count - 1) { [self] in if latest == now { deadline = 0 } }
     }
 
-    func placeOneMore(then done: @escaping () -> Void) -> Bool {
-        // Later faults need some stakes too.
-        guard !isSettled, placed.count < Self.most / 4 * 3 else { return false }
+    /// Each kind of write gets two turns. The first two blackouts may have more, which leaves enough for later ones.
+    var blackoutWrites: ClosedRange<Int>? {
+        let (each, all) = Self.mostOfBlackouts
+        let fewest = 2 * series(placed.count).count
+        guard fewest > 0, placedInBlackouts + fewest <= all else { return nil }
+        return fewest...(placedInBlackouts <= each ? each : fewest)
+    }
+
+    func placeOneMore(then done: @escaping (BlackoutStep) -> Void) {
         if rest.isEmpty { rest = series(placed.count)[...] }
-        if latestOfKinds.isEmpty { latestOfKinds = rest.map { _ in 0 } }
-        let kind = rest.startIndex
-        guard let next = rest.popFirst() else { return false }
+        guard !isSettled, let next = rest.popFirst() else { return done(.written) }
         placed.append(next)
-        let sent = MonotonicClock.now()
-        send(next.write, placed.count - 1) { [self] in
-            if kind < latestOfKinds.count { latestOfKinds[kind] = max(latestOfKinds[kind], sent) }
-            done()
-        }
-        return true
+        placedInBlackouts += 1
+        send(next.write, placed.count - 1) { done(.written) }
     }
 
     func isPlacing(at now: UInt64) -> Bool { now < deadline }
@@ -93,7 +96,7 @@ final class StakedWrites<Operation>: Stakes {
     /// Neighbouring clients send these writes, and use neighbouring nodes.
     private func write(count: Int) {
         for _ in 0..<count {
-            guard !isSettled, placed.count < Self.most, let next = stake(placed.count) else { return }
+            guard !isSettled, hasRoom, let next = stake(placed.count) else { return }
             placed.append(next)
             send(next.write, placed.count - 1) {}
         }

@@ -3,11 +3,11 @@ protocol Stakes: AnyObject {
     /// Prepares for a fault, by its position in the plan.
     func place(before fault: Int, at now: UInt64)
 
-    /// Stakes something more at once, and calls back when that request has ended. Returns false if it can't.
-    func placeOneMore(then done: @escaping () -> Void) -> Bool
+    /// How many calls of ``placeOneMore(then:)`` a ``Blackout`` needs, and how many it may have; nil if none.
+    var blackoutWrites: ClosedRange<Int>? { get }
 
-    /// For each kind of those requests since ``place(before:at:)``, when the latest that has ended was sent; 0 if none has.
-    var latestOfKinds: [UInt64] { get }
+    /// Stakes something more at once, or makes room for that, and calls back when those requests have ended.
+    func placeOneMore(then done: @escaping (BlackoutStep) -> Void)
 
     /// Whether that fault should wait.
     func isPlacing(at now: UInt64) -> Bool

@@ -38,3 +38,8 @@ package protocol RewritingSource: OperationSource {
     /// Whether the result of one of those reads has the value of such a write.
     static func showsRewrite(_ result: any Sendable, users: Int) -> Bool
 }
+
+/// An operation whose kind doesn't say whether it writes.
+package protocol MixedOperation {
+    var writes: Bool { get }
+}

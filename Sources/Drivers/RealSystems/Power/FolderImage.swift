@@ -33,66 +33,63 @@ struct FolderImage: Sendable {
     private var generation = 0
     private var copy: String { "\(folder).image\(generation)" }
     /// When all data was last taken for durable, in nanoseconds since 1970.
-    private var wholeTime = Self.now
+    private var wholeTime = SyncLedger.now
     /// The files of the copy, with their paths within it. A new file may get the ID of an old one, but not its birth.
     private var copied: [FileID: (path: String, birth: Int)] = [:]
-    private var everSynced: Set<FileID> = []
+    private var everSynced = SyncedData()
     /// The latest change of each folder at the time of the copy.
     private var folderTimes: [String: Int] = [:]
-    /// The same for the files that the latest syncs have covered.
-    private var syncedTimes: [String: Int] = [:]
     private var entries = 0
     private var bytes = 0
 
-    /// Takes all that the folder has now for durable.
-    init(of folder: String, keeping kept: Set<FileID>, within bounds: Bounds = Bounds()) throws {
+    /// Takes all that the folder has now for durable, except the data of files that the ledger knows to be unsynced.
+    init(
+        of folder: String, keeping kept: Set<FileID>, after ledger: SyncLedger? = nil, within bounds: Bounds = Bounds()
+    )
+        throws
+    {
         self.folder = folder
         self.kept = kept
         self.bounds = bounds
         guard !Self.isMountedSynchronously(folder) else {
             throw DeploymentError("power-off needs a file system that isn't mounted with 'sync' or 'dirsync'")
         }
-        try build { _, _ in .present }
-    }
-
-    private static var now: Int {
-        var time = timespec()
-        clock_gettime(CLOCK_REALTIME, &time)
-        return time.tv_sec * 1_000_000_000 + time.tv_nsec
+        let now = wholeTime
+        try build { ledger?.isUnsynced($0, bornAt: $1, at: now) == true ? .empty : .present }
     }
 
     /// The image at the member's death. A write to a kept file is a sync, so it may have made names durable.
-    func atDeath() throws -> FolderImage { kept.isEmpty ? self : try advanced(bySyncsOf: []) }
+    func atDeath() throws -> FolderImage { kept.isEmpty ? self : try advanced(by: SyncedData()) }
 
-    /// Whether a file has been written since the latest syncs covered it.
-    var hasWriteAfterSync: Bool {
-        syncedTimes.contains { path, time in
-            var facts = stat()
-            return lstat(folder + path, &facts) == 0 && facts.st_mtim.tv_nsec != time
-        }
-    }
+    /// Whether a file that a sync has covered has been written since.
+    var hasWriteAfterSync: Bool { copied.contains { everSynced.touches($0.key) && hasChanged($0.value.path) } }
 
     /// Where a file of the image gets its data.
     private enum Content {
         case present
         case earlier(path: String)
         case empty
+        /// Some bytes from the present file, and the others from an earlier copy if there is one.
+        case parts(Set<Range<Int>>, over: String?)
     }
 
     /// Returns the image after some syncs, and discards this one.
     ///
     /// Any sync makes all names durable, as it does on ext4. Data becomes durable only by a sync of its own file.
-    ///
-    /// - Parameter synced: nil for all files.
-    func advanced(bySyncsOf synced: Set<FileID>?) throws -> FolderImage {
+    func advanced(by synced: SyncedData) throws -> FolderImage {
         var next = self
         next.generation += 1
-        if let synced { next.everSynced.formUnion(synced) } else { next.wholeTime = Self.now }
+        next.everSynced = everSynced.union(synced)
+        if synced.isAll { next.wholeTime = SyncLedger.now }
         try next.build { id, birth in
-            if synced?.contains(id) != false { return .present }
-            if let known = copied[id], known.birth == birth { return .earlier(path: copy + known.path) }
+            if synced.isAll || synced.files.contains(id) { return .present }
+            if let known = copied[id], known.birth == birth {
+                let earlier = copy + known.path
+                return synced.parts[id].map { .parts($0, over: earlier) } ?? .earlier(path: earlier)
+            }
             // A file may be synced before it has a name in the folder.
-            return birth <= wholeTime || everSynced.contains(id) ? .present : .empty
+            if birth <= wholeTime || everSynced.files.contains(id) || everSynced.parts[id] != nil { return .present }
+            return synced.parts[id].map { .parts($0, over: nil) } ?? .empty
         }
         discard()
         return next
@@ -100,7 +97,6 @@ struct FolderImage: Sendable {
 
     private mutating func build(_ content: (FileID, _ birth: Int) -> Content) throws {
         copied = [:]
-        syncedTimes = [:]
         entries = 0
         bytes = 0
         do {
@@ -128,9 +124,10 @@ struct FolderImage: Sendable {
             let birth = cfiles_birth(source)
             copied[FileID(facts)] = (path, birth)
             switch content(FileID(facts), birth) {
-            case .present:
-                if generation > 0 { syncedTimes[path] = facts.st_mtim.tv_nsec }
-                try require(cfiles_copy_data(source, target), path)
+            case .present: try require(cfiles_copy_data(source, target), path)
+            case .parts(let ranges, let earlier):
+                try require(earlier.map { link($0, target) } ?? mknod(target, S_IFREG | 0o600, 0), path)
+                try copyParts(ranges, of: path)
             case .earlier(let earlier): return try require(link(earlier, target), path)
             case .empty: try require(mknod(target, S_IFREG | 0o600, 0), path)
             }
@@ -139,6 +136,14 @@ struct FolderImage: Sendable {
             return try require(link(source, target), path)
         }
         try require(cfiles_copy_attributes(source, target), path)
+    }
+
+    /// Copies the whole file if the copy is read-only, or its file system can't replace a part.
+    private func copyParts(_ ranges: Set<Range<Int>>, of path: String) throws {
+        let (source, target) = (folder + path, copy + path)
+        if ranges.allSatisfy({ cfiles_copy_part(source, target, $0.lowerBound, $0.upperBound) == 0 }) { return }
+        try require(unlink(target), path)
+        try require(cfiles_copy_data(source, target), path)
     }
 
     private mutating func admit(_ path: String, _ facts: stat, _ patience: Patience) throws {

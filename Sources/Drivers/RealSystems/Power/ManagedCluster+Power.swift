@@ -1,6 +1,7 @@
 import CSeccomp
 import Deployments
 import Glibc
+import LoadGeneration
 import LoopbackRuntime
 import Measurement
 import ProtocolKit
@@ -19,8 +20,7 @@ extension ManagedCluster {
         guard !struck.isEmpty else { return }
         do {
             let start = MonotonicClock.now()
-            let files = try takeImages(of: struck, power)
-            try passSyncs(of: struck, power, stakes)
+            let files = try takeImagesAndPassSyncs(of: struck, power, stakes.load)
             for _ in 0..<2 {
                 let step = Patience(nanoseconds: power.stepNanoseconds, isCancelled: isCancelled)
                 stakes.place()
@@ -57,41 +57,87 @@ extension ManagedCluster {
         return try struck.map { member in
             let open = try WritableFiles(of: try awaitStandstill(of: member))
             let own = "\(realPath(folder) ?? folder)/\(member)"
+            let state = power.state.value
             let image = try FolderImage(
-                of: own, keeping: open.synchronous(hasSubmitted: power.state.value.submitters.contains(member)))
+                of: own, keeping: open.synchronous(hasSubmitted: state.submitters.contains(member)),
+                after: state.ledgers[member])
             power.state.update { $0.withholdings[member] = .init(image: image, folder: own) }
             return open
         }
     }
 
+    private func takeImagesAndPassSyncs(of struck: [Int], _ power: PowerSupply, _ load: (any BlackoutLoad)?) throws
+        -> [WritableFiles]
+    {
+        let isBlackout = members.with { all in all.indices.allSatisfy { struck.contains($0) || all[$0].groups.isEmpty }
+        }
+        guard isBlackout, let load, let writes = load.holdUsers() else {
+            let files = try takeImages(of: struck, power)
+            try passSyncsOfLoad(of: struck, power)
+            return files
+        }
+        defer { load.releaseUsers() }
+        let files = try takeImages(of: struck, power)
+        try follow(writes, of: load, at: struck, power)
+        return files
+    }
+
     /// Passes syncs for the time of a step, or until some have passed. An operation may need several, one after the other.
-    ///
-    /// A store may sync one kind of write too early or never, and the next sync would make up for that. So each kind gets
-    /// two turns. No sync passes after a write that has ended without one, or in its second turn has come after it.
-    private func passSyncs(of struck: [Int], _ power: PowerSupply, _ stakes: PowerStakes) throws {
-        var latestPass = MonotonicClock.now()
-        var turns = StakeTurns(since: latestPass)
+    private func passSyncsOfLoad(of struck: [Int], _ power: PowerSupply) throws {
         var patience = Patience(nanoseconds: power.stepNanoseconds, isCancelled: isCancelled)
         var rounds = 0
         // Each round visits all files.
         let limit = Patience(nanoseconds: 5 * power.stepNanoseconds)
-        while !limit.isOver {
+        while !limit.isOver, !patience.isOver, rounds < 8 {
             Pause.milliseconds(2)
-            let held = power.state.value.withholdings
-            let waiting = struck.filter { held[$0]?.syncs.isEmpty == false }
-            let sent = stakes.latestOfKinds()
-            let hasEnded = turns.note(sent)
-            if !waiting.isEmpty, sent.contains(where: { $0 > latestPass }) { return }
-            if hasEnded, turns.complete > 0, struck.contains(where: { held[$0]?.image?.hasWriteAfterSync == true }) {
-                return
-            }
-            if patience.isOver || rounds >= 8, sent.isEmpty || turns.complete > 1 { return }
+            let waiting = power.waitingMembers(among: struck)
             guard !waiting.isEmpty else { continue }
             for member in waiting { try passSyncs(of: member, power) }
-            latestPass = MonotonicClock.now()
             rounds += 1
             if rounds < 4 { patience = Patience(nanoseconds: power.stepNanoseconds / 2, isCancelled: isCancelled) }
         }
+    }
+
+    /// Lets the load make one write after the other, and passes the syncs that come before each answer.
+    private func follow(_ writes: ClosedRange<Int>, of load: any BlackoutLoad, at struck: [Int], _ power: PowerSupply)
+        throws
+    {
+        let start = MonotonicClock.now()
+        var trail = WriteTrail(writes)
+        power.state.update { $0.followedWrites = $0.followedWrites ?? 0 }
+        while let write = try followWrite(of: load, at: struck, power) {
+            power.state.update { $0.followedWrites? += 1 }
+            let timeShare = Double(MonotonicClock.now() - start) / Double(9 * power.stepNanoseconds)
+            guard trail.goesOn(after: write, timeShare: timeShare) else { return }
+        }
+    }
+
+    /// Nil if the write doesn't end in time.
+    private func followWrite(of load: any BlackoutLoad, at struck: [Int], _ power: PowerSupply) throws -> WriteTrail
+        .Write?
+    {
+        let patience = Patience(nanoseconds: 5 * power.stepNanoseconds, isCancelled: isCancelled)
+        var hasSync = false
+        load.write()
+        while !patience.isOver {
+            Pause.milliseconds(1)
+            // In this order, a sync that follows the answer isn't passed.
+            let waiting = power.waitingMembers(among: struck)
+            switch load.step {
+            case nil: return nil
+            case .underWay:
+                for member in waiting { try passSyncs(of: member, power) }
+                if !waiting.isEmpty { hasSync = true }
+            case .prepared:
+                hasSync = false
+                load.write()
+            case .written:
+                let held = power.state.value.withholdings
+                let hasLeftChanges = struck.contains { held[$0]?.image?.hasWriteAfterSync == true }
+                return WriteTrail.Write(hasSync: hasSync, hasLeftChanges: hasLeftChanges)
+            }
+        }
+        return nil
     }
 
     private func passSyncs(of member: Int, _ power: PowerSupply) throws {
@@ -99,11 +145,10 @@ extension ManagedCluster {
         defer { send(SIGCONT, to: member) }
         _ = try awaitStandstill(of: member)
         guard let held = power.state.value.withholdings[member] else { return }
-        let files = held.syncs.map(\.file)
-        let image = try held.image?.advanced(bySyncsOf: files.contains(nil) ? nil : Set(files.compactMap(\.self)))
+        let image = try held.image?.advanced(by: held.syncs.reduce(SyncedData()) { $0.union($1.data) })
         power.state.update {
             $0.withholdings[member]?.image = image
-            $0.withholdings[member]?.syncs.removeFirst(files.count)
+            $0.withholdings[member]?.syncs.removeFirst(held.syncs.count)
         }
         for sync in held.syncs { sync.call.release() }
     }
@@ -149,9 +194,9 @@ extension ManagedCluster {
         guard let withholding = state.withholdings[member] else { return }
         let changed = open.changed
         let usesFolder =
-            !withholding.synced.isEmpty || !withholding.writes.isEmpty || withholding.image?.isOutdated == true
+            withholding.synced != SyncedData() || !withholding.writes.isEmpty || withholding.image?.isOutdated == true
             || changed.contains { $0.hasPrefix(withholding.folder + "/") }
-        let mixed = open.mixed.first { changed.contains($0.path) && withholding.synced.isDisjoint(with: [$0.id, nil]) }
+        let mixed = open.mixed.first { changed.contains($0.path) && !withholding.synced.touches($0.id) }
         power.state.update {
             if usesFolder { $0.hasMetWrites = true }
             if let mixed { $0.mixedFile = Printable.line(mixed.path.replacing(withholding.folder, with: "$DATA")) }

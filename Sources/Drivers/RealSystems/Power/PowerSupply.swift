@@ -11,11 +11,11 @@ final class PowerSupply: CallWatcher {
     /// What a member has done since its image.
     struct Withholding: Sendable {
         var image: FolderImage?
-        /// The syncs that wait, each with its file, or with nil if it may cover all.
-        var syncs: [(call: HeldCall, file: FolderImage.FileID?)] = []
+        /// The syncs that wait, each with what it covers.
+        var syncs: [(call: HeldCall, data: SyncedData)] = []
         /// The calls that would write durably after their release, and so wait until the member's death.
         var writes: [HeldCall] = []
-        var synced: Set<FolderImage.FileID?> = []
+        var synced = SyncedData()
         var calls: [HeldCall] { syncs.map(\.call) + writes }
         /// The first files outside its folder that it has opened for writing.
         var outsideFiles: Set<String> = []
@@ -25,12 +25,16 @@ final class PowerSupply: CallWatcher {
 
     struct State: Sendable {
         var withholdings: [Int: Withholding] = [:]
+        /// Those of the members that have run under the load.
+        var ledgers: [Int: SyncLedger] = [:]
         /// The members that have used `io_submit`, and those that have run a program for another architecture.
         var submitters: Set<Int> = []
         var foreigners: Set<Int> = []
         var hasDeniedRing = false
         /// The longest time from the first image to the members' death.
         var longestNanoseconds: UInt64?
+        /// The writes that went out one at a time; nil unless all members have lost power under such a load.
+        var followedWrites: Int?
         /// Whether any member has written to its folder in such a time.
         var hasMetWrites = false
         /// A file whose unsynced writes couldn't be told from its durable ones.
@@ -43,11 +47,28 @@ final class PowerSupply: CallWatcher {
     let state: Guarded<State>
     /// The time between two requests that are staked while syncs are withheld.
     let stepNanoseconds: UInt64
+    /// A user's command may write to a member's folder, and no filter sees its syncs.
+    private let seesAllSyncs: Bool
 
     init(_ plan: PlannedTrial) throws {
         if let reason = CallFilter.obstacle { throw DeploymentError("power-off can't hold syncs back here: \(reason)") }
         state = Guarded(State(random: SeededGenerator(seed: plan.seed)))
         stepNanoseconds = .milliseconds(110) + 2 * plan.paceOfSurroundings.nanoseconds
+        seesAllSyncs = plan.faults.allSatisfy { $0.command == nil }
+    }
+
+    /// Takes the present files of members for synced. Their set-up runs outside the filter, and needn't sync.
+    func beginLedgers(of members: some Sequence<Int>) {
+        guard seesAllSyncs else { return }
+        state.update { state in
+            for member in members { state.ledgers[member] = SyncLedger(since: SyncLedger.now) }
+        }
+    }
+
+    /// The members that wait for a sync.
+    func waitingMembers(among members: [Int]) -> [Int] {
+        let held = state.value.withholdings
+        return members.filter { held[$0]?.syncs.isEmpty == false }
     }
 
     var watchedCalls: UInt32 { CSECCOMP_SYNCS | CSECCOMP_DURABILITY }
@@ -56,8 +77,9 @@ final class PowerSupply: CallWatcher {
 
     var notes: [String] {
         guard let time = state.value.longestNanoseconds.map(Quantity.describe(nanoseconds:)) else { return [] }
-        return ["power-off held the nodes' syncs for \(time) before they died, which an outage may include"]
-            + (hasDeniedRing ? [Self.ringNote] : [])
+        let held = "power-off held the nodes' syncs for \(time) before they died, which an outage may include"
+        let followed = state.value.followedWrites.map { "; it tested \($0) \($0 == 1 ? "write" : "writes") one by one" }
+        return [held + (followed ?? "")] + (hasDeniedRing ? [Self.ringNote] : [])
     }
 
     /// Why the losses of power so far were no more than kills; nil if they were more.
@@ -82,6 +104,7 @@ final class PowerSupply: CallWatcher {
                 isTaken = true
             default:
                 if call.facts.kind == CSECCOMP_SUBMIT { state.submitters.insert(call.member) }
+                state.ledgers[call.member]?.note(call)
                 isTaken = state.withholdings[call.member]?.take(call) == true
             }
         }
@@ -101,14 +124,10 @@ final class PowerSupply: CallWatcher {
 extension PowerSupply.Withholding {
     /// Holds each call but an ordinary open. Writes to a file that is opened with `O_DSYNC` would need no further call.
     fileprivate mutating func take(_ call: HeldCall) -> Bool {
-        if [CSECCOMP_FSYNC, CSECCOMP_OTHER_SYNC].contains(call.facts.kind) {
-            var facts = stat()
-            let isOfOne =
-                call.facts.kind == CSECCOMP_FSYNC
-                && stat("/proc/\(call.facts.thread)/fd/\(call.facts.descriptor)", &facts) == 0
-            let file = isOfOne ? FolderImage.FileID(facts) : nil
-            syncs.append((call, file))
-            synced.insert(file)
+        if [CSECCOMP_FSYNC, CSECCOMP_MSYNC, CSECCOMP_OTHER_SYNC].contains(call.facts.kind) {
+            let data = SyncedData(of: call)
+            syncs.append((call, data))
+            synced = synced.union(data)
             return true
         }
         guard let flags = call.openFlags, flags & O_DSYNC == 0 else {
@@ -121,36 +140,5 @@ extension PowerSupply.Withholding {
             outsideFiles.insert(path)
         }
         return false
-    }
-}
-
-extension HeldCall {
-    /// Nil for other calls, or if they can't be read.
-    fileprivate var openFlags: Int32? {
-        if facts.kind == CSECCOMP_OPEN { return Int32(truncatingIfNeeded: facts.flags) }
-        guard facts.kind == CSECCOMP_OPEN_HOW else { return nil }
-        return memory(at: facts.flags, count: 4)?.withUnsafeBytes { $0.loadUnaligned(as: Int32.self) }
-    }
-
-    /// The real path of the regular file that it opens or creates; nil for anything else.
-    fileprivate var openedFile: String? {
-        guard let bytes = memory(at: facts.address, count: Int(PATH_MAX)) else { return nil }
-        let given = String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
-        guard !WritableFiles.isKernels(given) else { return nil }
-        let start = given.hasPrefix("/") ? "root" : facts.descriptor < 0 ? "cwd/" : "fd/\(facts.descriptor)/"
-        let path = "/proc/\(facts.thread)/\(start)\(given)"
-        var found = stat()
-        if stat(path, &found) == 0, found.st_mode & S_IFMT != S_IFREG { return nil }
-        let slash = path.lastIndex(of: "/") ?? path.startIndex
-        return Self.resolved(path) ?? Self.resolved(String(path[...slash])).map { $0 + path[slash...] }
-    }
-
-    /// Unlike `realpath`, this follows a link of /proc into another mount namespace.
-    private static func resolved(_ path: String) -> String? {
-        let onlyPath: Int32 = 0o10_000_000
-        let handle = open(path, onlyPath | O_CLOEXEC)
-        guard handle >= 0 else { return nil }
-        defer { close(handle) }
-        return AtomicFile.linkTarget("/proc/self/fd/\(handle)")
     }
 }

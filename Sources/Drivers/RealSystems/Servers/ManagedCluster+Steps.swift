@@ -27,6 +27,7 @@ extension ManagedCluster {
 
     func restart(_ member: Int) throws {
         try setUp(member, newPatience())
+        power?.beginLedgers(of: [member])
         try start(member)
     }
 

@@ -14,15 +14,16 @@ struct PowerLossTests {
 
     @Test(
         "a store that doesn't sync loses writes",
-        arguments: Tier.sample(1, of: ["none", "mapped"]) + (Tier.isAll ? ["other-file", "too-early"] : []))
+        arguments: Tier.sample(1, of: ["none", "mapped", "wrong-page"])
+            + (Tier.isAll ? ["other-file", "too-early"] : []))
     func unsynced(way: String) async throws {
         let run = try await run(way)
         #expect(run.result.status == 4, "\(run.result.testDescription)")
     }
 
     @Test(
-        "a store that syncs overwrites too early or never loses one",
-        arguments: ["new-keys"] + (Tier.isAll ? ["early-overwrites"] : []))
+        "a store that syncs some writes too early or never loses one",
+        arguments: Tier.sample(1, of: ["skips", "new-keys"]) + (Tier.isAll ? ["early-overwrites"] : []))
     func overwrite(way: String) async throws {
         let run = try await run(way)
         #expect(run.result.status == 4, "\(run.result.testDescription)")
@@ -36,6 +37,29 @@ struct PowerLossTests {
         let run = try await run(way, "power-off 0 torn")
         let record = try #require(run.records.first, "\(run.result.testDescription)")
         #expect(!record.verdict.isViolated && record.happenedFaults.count == 2, "\(run.result.testDescription)")
+    }
+
+    @Test(
+        "a lock server that syncs too early or not always loses a held lock",
+        arguments: Tier.sample(1, of: [("too-early", Int32(4)), ("skips", 4), ("fsync", 0)]))
+    func locks(way: String, status: Int32) async throws {
+        let file = """
+            service: lock
+            promise: exclusive
+            options: {way: \(way)}
+            nodes: 1
+            start: \(OwnSystem.python("durable.py"))
+            client:
+              http:
+                acquire: {method: PUT, path: /locks/$LOCK, body: $OWNER $LEASE_MS, busy: 409}
+                release: {method: PUT, path: /locks/$LOCK, body: $OWNER 0, not-held: 409}
+
+            """
+        let run = try await OwnSystem.run(
+            file,
+            "--clients 2 --think 5ms --warm-up 0s --duration 3s --timeout 20s --lease 20s "
+                + "--fault '200ms power-off all for 100ms'")
+        #expect(run.result.status == status, "\(run.result.testDescription)")
     }
 
     @Test("a staked cas may miss a key whose writes have failed")

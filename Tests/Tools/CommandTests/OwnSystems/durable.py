@@ -1,9 +1,11 @@
-"""A store with a log, which it makes durable in the way that $WAY names, or doesn't."""
+"""A store or a lock server with a log, which it makes durable in the way that $WAY names, or doesn't."""
 
 import ctypes
+import itertools
 import mmap
 import os
 import threading
+import time
 
 from small_http import serve
 
@@ -14,8 +16,9 @@ os.ftruncate(log, 4 << 20)
 text = os.pread(log, 4 << 20, 0).split(b"\0")[0]
 end = text.rfind(b"\n") + 1
 data = dict(line.split(" ", 1) for line in text[:end].decode().splitlines())
-memory = mmap.mmap(log, 0) if way in ("msync", "mapped") else None
+memory = mmap.mmap(log, 0) if way in ("msync", "mapped", "wrong-page") else None
 lock = threading.Lock()
+writes = itertools.count(1)
 other = os.open(os.environ["DATA"] + "/other", os.O_RDWR | os.O_CREAT)
 if way == "unused-dsync":
     os.open(path, os.O_WRONLY | os.O_DSYNC)
@@ -31,24 +34,41 @@ def append(line, is_new):
             os.pwrite(file.fileno(), line, end)
     else:
         os.pwritev(log, [line], end, os.RWF_DSYNC if way == "flagged" else 0)
-    if way == "fsync" or (way in ("new-keys", "early-overwrites") and is_new):
+    if way == "fsync" or (way == "skips" and next(writes) % 7) or (way in ("new-keys", "early-overwrites") and is_new):
         os.fdatasync(log)
     elif way == "other-file":
         os.fsync(other)
     elif way == "msync":
-        memory.flush()
+        start = end - end % mmap.PAGESIZE
+        memory.flush(start, end + len(line) - start)
+    elif way == "wrong-page":
+        memory.flush(len(memory) - mmap.PAGESIZE, mmap.PAGESIZE)
     elif way == "syncfs":
         ctypes.CDLL(None).syncfs(log)
 
 
-def handle(key, value, _):
+def put(key, value):
     global end
+    line = f"{key} {value}\n".encode()
+    append(line, key not in data)
+    end += len(line)
+    data[key] = value
+
+
+def handle_lock(name, owner, lease):
+    holder, expiry = data.get(name, "- 0").split()
+    if holder != owner and float(expiry) > time.time():
+        return (409, "")
+    put(name, f"{owner} {time.time() + int(lease) / 1000}")
+    return (200, "")
+
+
+def handle(key, value, _):
     with lock:
+        if key.startswith("locks/"):
+            return handle_lock(key, *value.split())
         if value is not None:
-            line = f"{key} {value}\n".encode()
-            append(line, key not in data)
-            end += len(line)
-            data[key] = value
+            put(key, value)
         return (200, data[key]) if key in data else (404, "")
 
 

@@ -1,0 +1,40 @@
+import CSeccomp
+import Glibc
+import Records
+
+extension HeldCall {
+    /// The file of its descriptor; nil if that can't be told.
+    var file: FolderImage.FileID? {
+        var found = stat()
+        return stat("/proc/\(facts.thread)/fd/\(facts.descriptor)", &found) == 0 ? FolderImage.FileID(found) : nil
+    }
+
+    /// Nil for other calls, or if they can't be read.
+    var openFlags: Int32? {
+        if facts.kind == CSECCOMP_OPEN { return Int32(truncatingIfNeeded: facts.flags) }
+        guard facts.kind == CSECCOMP_OPEN_HOW else { return nil }
+        return memory(at: facts.flags, count: 4)?.withUnsafeBytes { $0.loadUnaligned(as: Int32.self) }
+    }
+
+    /// The real path of the regular file that it opens or creates; nil for anything else.
+    var openedFile: String? {
+        guard let bytes = memory(at: facts.address, count: Int(PATH_MAX)) else { return nil }
+        let given = String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
+        guard !WritableFiles.isKernels(given) else { return nil }
+        let start = given.hasPrefix("/") ? "root" : facts.descriptor < 0 ? "cwd/" : "fd/\(facts.descriptor)/"
+        let path = "/proc/\(facts.thread)/\(start)\(given)"
+        var found = stat()
+        if stat(path, &found) == 0, found.st_mode & S_IFMT != S_IFREG { return nil }
+        let slash = path.lastIndex(of: "/") ?? path.startIndex
+        return Self.resolved(path) ?? Self.resolved(String(path[...slash])).map { $0 + path[slash...] }
+    }
+
+    /// Unlike `realpath`, this follows a link of /proc into another mount namespace.
+    private static func resolved(_ path: String) -> String? {
+        let onlyPath: Int32 = 0o10_000_000
+        let handle = open(path, onlyPath | O_CLOEXEC)
+        guard handle >= 0 else { return nil }
+        defer { close(handle) }
+        return AtomicFile.linkTarget("/proc/self/fd/\(handle)")
+    }
+}

@@ -1,0 +1,52 @@
+import CSeccomp
+import Glibc
+
+/// The files that a member has synced lately. A new file that is missing here has no durable data.
+///
+/// Times are in nanoseconds since 1970, like the births of files.
+struct SyncLedger: Sendable {
+    /// After this time, Linux writes data back by itself.
+    private static let writebackNanoseconds = 30_000_000_000
+    /// How long a call may take to create its file.
+    private static let callNanoseconds = 2_000_000_000
+    private static let mostFiles = 10_000
+
+    /// Files that were born until then count as synced.
+    private var wholeTime: Int
+    /// The latest sync of each file. A new file may get the ID of an old one.
+    private var times: [FolderImage.FileID: Int] = [:]
+
+    init(since start: Int) { wholeTime = start }
+
+    static var now: Int {
+        var time = timespec()
+        clock_gettime(CLOCK_REALTIME, &time)
+        return time.tv_sec * 1_000_000_000 + time.tv_nsec
+    }
+
+    /// - Parameter file: nil if any file may be meant, even one that is just being created.
+    mutating func note(syncOf file: FolderImage.FileID?, at time: Int) {
+        guard let file, times.count < Self.mostFiles else {
+            wholeTime = max(wholeTime, time + Self.callNanoseconds)
+            if times.count >= Self.mostFiles { times = [:] }
+            return
+        }
+        times[file] = time
+    }
+
+    /// Takes any call that may make data durable. A file that is opened with `O_DSYNC` counts as synced.
+    mutating func note(_ call: HeldCall) {
+        switch call.facts.kind {
+        case CSECCOMP_FSYNC, CSECCOMP_SYNCED_WRITE: note(syncOf: call.file, at: Self.now)
+        case CSECCOMP_OPEN, CSECCOMP_OPEN_HOW:
+            guard (call.openFlags ?? O_DSYNC) & O_DSYNC != 0 else { return }
+            // Its name may lead to another file by the time of the open.
+            note(syncOf: nil, at: Self.now)
+        default: note(syncOf: nil, at: Self.now)
+        }
+    }
+
+    func isUnsynced(_ file: FolderImage.FileID, bornAt birth: Int, at time: Int) -> Bool {
+        birth > max(wholeTime, time - Self.writebackNanoseconds) && times[file] ?? 0 < birth
+    }
+}

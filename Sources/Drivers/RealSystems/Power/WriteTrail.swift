@@ -1,0 +1,31 @@
+/// Chooses the write after which no more syncs pass, among those that go out one at a time before a loss of power.
+///
+/// The next sync would make up for a write that wasn't durable. So the last write should be one that looks like that.
+struct WriteTrail {
+    struct Write {
+        /// Whether a sync has passed between its request and its answer.
+        var hasSync: Bool
+        /// Whether it has left changes in a file that is synced at other times.
+        var hasLeftChanges: Bool
+    }
+
+    /// How many writes are needed, and how many are possible.
+    private let bounds: ClosedRange<Int>
+    private var count = 0
+    private var hasCleanWrite = false
+
+    init(_ bounds: ClosedRange<Int>) { self.bounds = bounds }
+
+    /// Takes a write that has ended, and returns whether another should follow.
+    ///
+    /// - Parameter timeShare: how much of the usual time for all writes has passed.
+    mutating func goesOn(after write: Write, timeShare: Double) -> Bool {
+        count += 1
+        guard write.hasSync, count < bounds.upperBound else { return false }
+        // A sound store may leave changes that no answer depends on. So only the second half of the writes can end by one.
+        let isLate = 2 * count > bounds.lowerBound && (2 * count > bounds.upperBound || timeShare > 0.5)
+        if write.hasLeftChanges, hasCleanWrite, isLate { return false }
+        if !write.hasLeftChanges { hasCleanWrite = true }
+        return timeShare < (count < bounds.lowerBound ? 3 : 1)
+    }
+}
