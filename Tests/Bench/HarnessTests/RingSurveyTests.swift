@@ -26,6 +26,9 @@ struct RingSurveyTests {
 
         func remove(_ node: String) -> Bool {
             removed += members.filter { $0.name == node }
+            if flaw == "prefix", let other = members.firstIndex(where: { $0.name != node && $0.name.hasPrefix(node) }) {
+                members.remove(at: other)
+            }
             if flaw != "sticky" { members.removeAll { $0.name == node } }
             return true
         }
@@ -48,6 +51,7 @@ struct RingSurveyTests {
             ("sticky", "deterministic", "membership"), ("lazy", "consistent", "membership"),
             ("revives", "deterministic", "membership"), ("tombstones", "consistent", "updateEqualsRebuild"),
             ("tombstones", "minimal", "membership"), ("deaf", "minimal", "membership"),
+            ("prefix", "minimal", "monotoneOnRemove"), ("sticky", "consistent", "membership"),
         ] as [(String, String, String?)])
     func verdict(flaw: String, promise: String, property: String?) throws {
         var survey = RingSurvey(nodes: 4, keys: 1_000, seed: 1)

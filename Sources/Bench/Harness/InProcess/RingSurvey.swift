@@ -22,6 +22,8 @@ struct RingSurvey {
     private let keys: [String]
     /// The first nodes, and then the one that joins.
     private let names: [String]
+    /// The nodes of a further ring. The last name is the start of the others, as `node1` is of `node10`.
+    private let lookalikes: [String]
     private let ids: [String: PlacementNodeID]
     private(set) var lookups = 0
     private(set) var verdicts: [JudgedProperty] = []
@@ -39,7 +41,8 @@ struct RingSurvey {
         var random = SeededGenerator(seed: seed)
         keys = (0..<count).map { _ in "k" + String(random.next() >> 8, radix: 36) }
         names = (0...nodes).map { "node-\(seed)-\($0)" }
-        ids = Dictionary(uniqueKeysWithValues: zip(names, (UInt32(0)...).lazy.map(PlacementNodeID.init)))
+        lookalikes = ["0", "1", "2", ""].map { "node-\(seed)-\(nodes + 1)\($0)" }
+        ids = Dictionary(uniqueKeysWithValues: zip(names + lookalikes, (UInt32(0)...).lazy.map(PlacementNodeID.init)))
     }
 
     /// - Parameter start: gives an empty ring in a new process.
@@ -92,11 +95,27 @@ struct RingSurvey {
             compare("updateEqualsRebuild", shrunk, rebuilt, "two processes that got the same nodes in another order")
             compare("updateEqualsRebuild", grown, restored, "after a node had left and come back to one, two processes")
         }
+        if promise != .deterministic { try judgeLookalikes(promise, in: ring(of:)) }
         let gains = [(grown, newcomer), (regrown, newcomer), (restored, leaver)].map { owners, joiner in
             owners.ids.count { $0 == ids[joiner] }
         }
         judgeMembership(counts, gained: gains.min() ?? 0)
         return figures
+    }
+
+    /// A ring may remove nodes by a prefix, or hash a name and a number without a separator.
+    private mutating func judgeLookalikes(_ promise: Promise, in ring: ([String]) throws -> any NamedRing) throws {
+        let (rest, leaver) = (Array(lookalikes.dropLast()), lookalikes[lookalikes.count - 1])
+        let shrinking = try ring(lookalikes)
+        let before = try owners(in: shrinking, among: lookalikes, isSample: true)
+        guard try shrinking.remove(leaver) else { return }
+        let shrunk = try owners(in: shrinking, among: rest, isSample: true)
+        let event = "\(leaver) left a ring with \(rest[0]) to \(rest[rest.count - 1])"
+        let moves = PlacementMoves(from: before, to: shrunk, leavers: [ids[leaver]].compactMap(\.self))
+        judge("monotoneOnRemove", moves.disruption(keys: before.ids.count), when: event, of: before.ids.count)
+        guard promise == .consistent else { return }
+        let rebuilt = try owners(in: try ring(rest), among: rest, isSample: true)
+        compare("updateEqualsRebuild", shrunk, rebuilt, "after \(event), two processes with the same nodes")
     }
 
     private mutating func owners(in ring: any NamedRing, among members: [String], isSample: Bool = false) throws
@@ -125,18 +144,24 @@ struct RingSurvey {
         add(property, isBroken: count > 0, "\(subject) placed \(count) of \(sample.ids.count) keys differently")
     }
 
-    private mutating func judge(_ property: String, _ change: PlacementDisruption, when event: String) {
+    private mutating func judge(
+        _ property: String, _ change: PlacementDisruption, when event: String, of count: Int? = nil
+    ) {
         let strays = change.movedBetweenSurvivors
-        add(property, isBroken: strays > 0, "when \(event), \(strays) of \(keys.count) keys moved between other nodes")
+        add(
+            property, isBroken: strays > 0,
+            "when \(event), \(strays) of \(count ?? keys.count) keys moved between other nodes")
     }
 
     /// A ring that ignores most nodes, or the one that joins, moves no key in vain either.
     private mutating func judgeMembership(_ counts: [Int], gained: Int) {
         let used = counts.count { $0 > 0 }
         if let stranger {
-            add(
-                "membership", isBroken: true,
-                "a key was placed on \(String(stranger.prefix(60)).debugDescription), which was no member then")
+            // It explains the other violations, so it comes first.
+            let summary =
+                "a key was placed on \(String(stranger.prefix(60)).debugDescription), which was no member then"
+            let verdict = Verdict.violated(Counterexample(summary: summary))
+            verdicts.insert(JudgedProperty(property: "membership", verdict: verdict, basis: summary), at: 0)
         } else if gained == 0 || 2 * used <= counts.count {
             let reason =
                 gained == 0 ? "a node that joined got no key" : "only \(used) of \(counts.count) nodes got a key"
