@@ -134,6 +134,7 @@ extension LoadMachine {
 
     private mutating func endDrain(at now: UInt64, _ runtime: some LoadRuntime) -> Step {
         for (number, user) in users.enumerated() where user.isBusy && retries?.standsForOperation(number) != false {
+            guard !user.isWithdrawn else { continue }
             recorder.leftOver(kind: user.kind, client: user.client, user: number, intended: user.intended, at: now)
         }
         for arrival in open.close() { drop(arrival, at: now, runtime) }

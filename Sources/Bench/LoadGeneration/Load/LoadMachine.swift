@@ -40,6 +40,8 @@ package struct LoadMachine {
         var isWaiting = false
         /// Whether the other attempt of a hedged read stands for the operation.
         var isSpent = false
+        /// Whether that operation is no demand for now, because its client has been killed.
+        var isWithdrawn = false
         var intended: UInt64 = 0
         var sent: UInt64 = 0
         var kind = 0

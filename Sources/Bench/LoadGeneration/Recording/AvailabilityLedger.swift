@@ -126,6 +126,11 @@ package struct AvailabilityLedger {
         }
     }
 
+    /// Ends the wait of a closed loop's user without an answer.
+    mutating func endWait(of user: Int, at now: UInt64, windowEnd: UInt64) {
+        demand.endWait(of: user, at: now, windowEnd: windowEnd)
+    }
+
     /// Ends an outage, and counts for nothing else.
     mutating func noteProbe(on side: Int, servedAt now: UInt64) {
         guard now >= windowStart else { return }

@@ -133,7 +133,7 @@ struct DemandLedger {
 
     private func isLate(_ wait: UInt64) -> Bool { patience.map { wait > $0 } ?? false }
 
-    private mutating func endWait(of party: Int, at now: UInt64, windowEnd: UInt64) {
+    mutating func endWait(of party: Int, at now: UInt64, windowEnd: UInt64) {
         guard let since = waits[party].since else { return }
         let length = now &- min(now, since)
         if patience == nil { noteUsualWait(from: since, to: now) }

@@ -279,6 +279,16 @@ package struct LoadRecorder {
             user: user, kind: kind, isFollowUp: isFollowUp, ending: ending, intended: intended, at: now, windowEnd: end)
     }
 
+    /// Forgets an operation that was offered, and ends the wait of its user.
+    mutating func withdraw(user: Int, intended: UInt64, at now: UInt64) {
+        endBurst()
+        if isCounted(intended) { account.offered &-= 1 }
+        guard isOpen, missing.users > 0 else { return }
+        served(user, at: now)
+        let end = windowEnd
+        availability?.endWait(of: user, at: now, windowEnd: end)
+    }
+
     mutating func noteFurtherAttempt(intended: UInt64) {
         if isCounted(intended) { furtherAttempts &+= 1 }
     }

@@ -12,6 +12,7 @@ extension LoadSession {
             apply(.pause, toClient: client)
             lateRelease?.begin(by: client + 1)
         }
+        if stoppedClients[client]?.isKilled == true { load.withdraw(user, at: now) }
         return stoppedClients[client]?.waiting.append(LoadMachine.Attempt(user: user, origin: .retry)) != nil
     }
 
@@ -30,6 +31,7 @@ extension LoadSession {
             stoppedClients[client] = (true, [])
         case (.kill, nil), (.kill, false):
             stoppedClients[client] = (true, stoppedClients[client]?.waiting ?? [])
+            for attempt in stoppedClients[client]?.waiting ?? [] { load.withdraw(attempt.user, at: now) }
             ownClients?.kill(client)
             for user in load.users.indices where load.users[user].client == client {
                 service.abandonAttempt(of: user, at: now, in: self)
@@ -37,7 +39,10 @@ extension LoadSession {
         case (.resume, false), (.restart, true):
             let waiting = stoppedClients.removeValue(forKey: client)?.waiting ?? []
             if fault == .restart { ownClients?.restart(client) } else { ownClients?.setPaused(client, false) }
-            for attempt in waiting { calls.send(attempt, MonotonicClock.now(), self) }
+            for attempt in waiting {
+                load.renew(attempt.user, at: MonotonicClock.now())
+                calls.send(attempt, MonotonicClock.now(), self)
+            }
             lateRelease?.end(at: now)
         default: break
         }

@@ -134,6 +134,16 @@ struct LibraryTests {
         #expect(verb == "pause" || !run.result.output.contains("two holders"))
     }
 
+    @Test("a killed client that stays dead waits for nothing")
+    func deadClient() async throws {
+        let run = try await OwnSystem.run(
+            file("lock", "exclusive", way: "none"),
+            "--clients 2 --think 5ms --lease 200ms --duration 1s --warm-up 0s --timeout 20s --fault '200ms kill holder'"
+        )
+        let record = try #require(run.records.first, "\(run.result.testDescription)")
+        #expect(record.arrivals.inFlightAtEnd == 0 && record.verdict.isCorrect, "\(run.result.testDescription)")
+    }
+
     @Test("a release that ignores the owner shows under a light load too")
     func blindRelease() async throws {
         let run = try await OwnSystem.run(
