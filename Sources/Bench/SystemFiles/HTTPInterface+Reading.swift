@@ -190,11 +190,19 @@ extension HTTPInterface {
             }
             let taken = text.matches(of: /\$\{?(\w+)/).compactMap { ProcessInfo.processInfo.environment[String($0.1)] }
             // A mask for a short setting, such as a tenant's number, would garble messages.
-            let values = isCredential ? (text.contains("$") ? taken : [text]) : taken.filter { $0.count >= 8 }
+            let given = text.contains("$") ? taken : isCredential || looksLikeToken(text) ? [text] : []
+            let values = given.filter { isCredential || $0.count >= 8 }
             // A server may repeat a token without the name of its scheme.
             all += values + values.compactMap { $0.split(separator: " ").last.map(String.init) }
         }
         return all
+    }
+
+    /// Whether a text has a long word with letters and digits, as `application/json` or `no-cache` doesn't.
+    private static func looksLikeToken(_ text: String) -> Bool {
+        text.split(whereSeparator: \.isWhitespace).contains { word in
+            word.count >= 8 && word.contains(where: \.isLetter) && word.contains(where: \.isNumber)
+        }
     }
 
     /// A YAML value as the text of a JSON template. Variables with numbers or JSON stand without quotes.

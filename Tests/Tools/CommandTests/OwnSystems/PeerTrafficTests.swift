@@ -27,16 +27,19 @@ struct PeerTrafficTests {
         #expect(run.result.status == (rule.isEmpty ? 0 : 4), "\(run.result.testDescription)")
     }
 
-    @Test("a field may be named by the key, and a header reaches the leader's path but no report")
-    func headers() async throws {
+    @Test(
+        "a field may be named by the key, and a header reaches the leader's path but no report",
+        arguments: Tier.sample(1, of: ["Authorization: Bearer $SECRET", "X-Api: Bearer open-s3same"]))
+    func headers(field: String) async throws {
         let file = OwnSystem.smallStore("forwarder.py", way: "keyed", nodes: 1)
-            .replacing("{get: {", with: "{headers: {Authorization: Bearer $SECRET}, get: {value: $KEY, ")
+            .replacing("{get: {", with: "{headers: {\(field)}, get: {value: $KEY, ")
         let run = try await OwnSystem.run(
             file + "leader: {http: /leader}", "--requests 600 --duration 120s --warm-up 0s --key-count 4",
             environment: ["SECRET": "open-sesame"])
         #expect(
-            run.records.first?.serverErrors?.first?.text.contains("no luck for Bearer") == true,
+            run.records.first?.serverErrors?.first?.text.contains("no luck for ") == true,
             "\(run.result.testDescription)")
+        #expect(run.records.first?.serverErrors?.first?.text.contains("open-s") == false)
     }
 
     @Test("a built-in driver uses all nodes if the file says so")

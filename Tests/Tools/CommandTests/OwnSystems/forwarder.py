@@ -63,10 +63,11 @@ def forward(key, value):
 
 def handle(key, value, headers):
     if way == "keyed":
+        token = headers["Authorization"] or headers["X-Api"]
         if key == "leader":
-            return (200, "0") if headers["Authorization"] else (401, "")
+            return (200, "0") if token else (401, "")
         if len(written) % 20 == 19 and value is None:
-            return 500, f"no luck for {headers['Authorization']}"
+            return 500, f"no luck for {token}"
         status, found = perform(key, value)
         return status, json.dumps({key: found})
     if me == 0:
