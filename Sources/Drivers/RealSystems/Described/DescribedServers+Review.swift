@@ -43,6 +43,7 @@ extension DescribedServers {
             ? [
                 "all nodes took writes, so the clients used them all; with 'writers: all' beside driver:, the load starts sooner"
             ] : []
+        if let note = noteOnSlowLeader(in: trial) { seen.notes.append(note) }
         addCost(of: trial, to: &seen)
         if system.file.service == .lists, lent == nil {
             seen.drift = "each read returns a whole list, so the figures fall as the lists grow"

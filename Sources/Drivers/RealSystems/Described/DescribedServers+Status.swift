@@ -11,6 +11,22 @@ import UserText
 
 // Whether a node is up, and which node leads.
 extension DescribedServers {
+    private static let questionNanoseconds = UInt64.seconds(3)
+
+    /// Says that the command under `leader:` is to blame for a late or missed fault; nil if it isn't.
+    func noteOnSlowLeader(in trial: TrialRecord) -> String? {
+        let longest = leaderTimes.value.longest
+        let isLate = zip(trial.plan.faults, trial.faults).contains { planned, actual in
+            !FaultResolver.roles(in: planned.text).isEmpty
+                && (actual.failure != nil || actual.afterNanoseconds > planned.afterNanoseconds + .seconds(1))
+        }
+        guard isLate, longest >= .seconds(1) else { return nil }
+        let time = Quantity.describe(nanoseconds: Self.questionNanoseconds)
+        return longest >= Self.questionNanoseconds
+            ? "the command under leader: didn't end within \(time), and faults that name a role wait for it"
+            : "the command under leader: took up to \(Quantity.describe(nanoseconds: longest)), and faults that name a role wait for it"
+    }
+
     func status(of member: Int, _ seat: Seat, _ call: Call<MemberStatus>) {
         guard let lent, system.file.leader != nil else { return ownStatus(of: member, seat, call) }
         // The driver knows the version, and the file the leader.
@@ -85,11 +101,14 @@ extension DescribedServers {
             let hosts = layout.hostNetwork
             guard hosts != nil || system.file.portsOnHosts == nil else { return }
             let host = hosts?.entry(to: member, naming: [command, system.file.folder] + environment.values) ?? []
+            let start = MonotonicClock.now()
             let output = Bytes(
                 (try? ProcessGroup.output(
                     of: command, in: system.file.folder, errors: log, environment: environment, host: host,
-                    within: .seconds(3)))
+                    within: Self.questionNanoseconds))
                     ?? [])
+            let time = MonotonicClock.now() - start
+            leaderTimes.update { $0 = (max($0.longest, time), min($0.shortest, time)) }
             let words = output.isEmpty ? ProcessGroup.lastLines(of: log) : output.text
             loop.perform {
                 then(
@@ -146,6 +165,10 @@ extension DescribedServers {
             return statuses.contains { $0.leader != nil } ? lent?.servers.doubt(aboutLeaderIn: statuses) : nil
         }
         guard MemberStatus.leader(among: statuses) == nil else { return termless.value }
+        if (Self.questionNanoseconds..<UInt64.max).contains(leaderTimes.value.shortest) {
+            return
+                "the command under leader: didn't end within \(Quantity.describe(nanoseconds: Self.questionNanoseconds))"
+        }
         return "no node names itself as the leader; \(leaderless.value ?? "each names another"). "
             + "Under leader:, field: chooses a part of a JSON answer, and is: gives a node's name, such as n$ID"
     }

@@ -43,6 +43,8 @@ final class DescribedServers: ServerGroup {
     let leaderless = Guarded<String?>(nil)
     /// The latest answer of a leader, if it lacks the field `term`.
     let termless = Guarded<String?>(nil)
+    /// How long the command under `leader:` has taken.
+    let leaderTimes = Guarded((longest: UInt64.min, shortest: UInt64.max))
     let rejoining = Guarded(Rejoining())
     let hasLeft = Guarded(false)
     /// When the clients were sent back to their own nodes for the final reads; 0 before that.

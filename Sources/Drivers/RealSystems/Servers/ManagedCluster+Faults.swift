@@ -116,7 +116,8 @@ extension ManagedCluster {
             ? "no node has reached another through the relay" + adviceOnRelay
             : "no node sent a packet over the links that were cut or slow"
         guard layout.adapters > 0, cutsMembers else { return silence }
-        return "\(silence). Independent nodes have no links: \(naming)"
+        let relay = hosts == nil ? ". If they should have links" + adviceOnRelay.replacing(";", with: ",") : ""
+        return "the nodes sent each other nothing that could be cut; \(naming)\(relay)"
     }
 
     private func words(onBypass pair: (Int, Int)) -> String {
