@@ -33,6 +33,17 @@ struct FaultSentenceTests {
         #expect(longest > 100 && abs(stated - Int(longest)) <= 10 && text.contains(words), "\(text)")
     }
 
+    @Test(
+        "a fault's sentence names the nodes that it struck",
+        arguments: [
+            ("kill 0,1", "nodes 0 and 1 were killed"),
+            ("one-way 1,2>0", "messages from nodes 1 and 2 to node 0 were dropped"),
+        ])
+    func named(fault: String, words: String) async throws {
+        let (_, text) = try await run("raft --nodes 5 --rate 200 --duration 3s --fault '1s \(fault)'")
+        #expect(text.lowercased().contains(words), "\(text)")
+    }
+
     @Test("an outage that a second fault prolongs isn't put down to the first alone")
     func prolonged() async throws {
         let (_, text) = try await run(

@@ -90,7 +90,7 @@ package enum Assessment {
         record.placeViolations(windowStart: block.windowStart)
         record.warnings = servers.notes + record.warnings
         for place in record.faults.indices where record.faults[place].form?.isCut == true {
-            record.faults[place].failure = servers.leak ?? record.faults[place].failure
+            record.faults[place].failure = record.faults[place].failure ?? servers.leak
         }
         noteUnnoticedDrill(in: &record, isLate: block.load?.isDrillLate == true)
         return record

@@ -119,7 +119,8 @@ enum TrialTimeline {
             Plot.Band(
                 range: range.clamped(to: 0...end),
                 text:
-                    "no \(kind ?? "service") for \(isLowerBound ? "at least " : "")\(HumanUnits.duration(nanoseconds))")
+                    "no \(kind.map { "'\($0)'" } ?? "service") for \(isLowerBound ? "at least " : "")\(HumanUnits.duration(nanoseconds))"
+            )
         }
         if record.plan.faults.isEmpty, record.disruptions != nil {
             return record.unplannedOutages.map { outage in

@@ -181,10 +181,13 @@ struct FirstFault {
         let more = together.count == 1 ? "one more fault" : "\(together.count) more faults"
         // A fault that names a role waits for an election.
         let lateness = last.afterNanoseconds - min(last.afterNanoseconds, fault.afterNanoseconds)
-        if let verb = fault.pluralVerb, together.allSatisfy({ $0.pluralVerb == verb }),
-            together.count + 1 == record.plan.nodes
-        {
-            return "all nodes \(verb)"
+        if let verb = fault.pluralVerb, together.allSatisfy({ $0.pluralVerb == verb }) {
+            if together.count + 1 == record.plan.nodes { return "all nodes \(verb)" }
+            // These are the nodes of one phrase, such as `kill 0,1`.
+            let texts = record.plan.faults.prefix(together.count + 1).map(\.text)
+            if texts.allSatisfy({ FaultResolver.roles(in: $0).isEmpty }) {
+                return "\(Self.numbered(([fault] + together).flatMap { $0.form?.nodes ?? [] })) \(verb)"
+            }
         }
         return ownWords
             + (lateness > OutageRecord.noteworthyNanoseconds ? " and \(more) followed" : " together with \(more)")
@@ -205,8 +208,15 @@ struct FirstFault {
         case .order(.failFast(let node)): return "server \(node) began to fail fast"
         case .wipe(let node): return "\(subject(node)) lost its disk"
         case .partition(let nodes, let clients): return "\(cutOff(nodes, clients: clients.count)) cut off from the rest"
+        case .oneWay(let from, let to):
+            let senders = from.count == 1 ? subject(from[0]) : Self.numbered(from)
+            return "messages from \(senders) to \(Self.numbered(to)) were dropped"
         default: return "'\(fault.fault)'" + (fault.role.map { " (\($0))" } ?? "")
         }
+    }
+
+    private static func numbered(_ nodes: [NodeID]) -> String {
+        (nodes.count == 1 ? "node " : "nodes ") + nodes.map { "\($0)" }.listed()
     }
 
     private func subject(_ node: NodeID) -> String {

@@ -48,7 +48,7 @@ extension Board.Row {
     fileprivate var svg: String {
         let shape: String
         if series.isEmpty {
-            guard let share else { return "" }
+            guard let share, share > 0 else { return "" }
             let style = (isWinner ? "bar best" : "bar") + (tone == .bad ? " bad" : "")
             shape = "<rect y=2 width=\(Canvas.short(max(0.5, share * 100))) height=12 class=\"\(style)\"/>"
         } else {

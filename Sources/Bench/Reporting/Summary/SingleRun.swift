@@ -70,17 +70,21 @@ struct SingleRun {
         return texts.compactMap(\.self).map { Sentence(text: $0) }
     }
 
+    private var partialOutage: OutageRecord? { FirstFault(record)?.outage == nil ? nil : record.partialOutage }
+
     /// Says which operations had the longest outage, if others were served in it.
     private var kindOfOutage: String? {
-        if let partial = record.partialOutage, FirstFault(record)?.outage != nil {
-            return "In that time some operations \(partial.hasFailures ? "kept failing" : "got no answer"), "
-                + "but others succeeded."
-        }
         let outages = (record.sides.first ?? []).flatMap { $0.outages ?? [] }
+        if let partial = partialOutage {
+            let whole = outages.filter { $0.kind == nil }.map(\.nanoseconds).max() ?? 0
+            let silence = " The longest time without any service was \(HumanUnits.duration(Double(whole)))."
+            return "These \(partial.hasFailures ? "kept failing" : "got no answer") while others succeeded."
+                + (whole > OutageRecord.noteworthyNanoseconds ? silence : "")
+        }
         guard let kind = outages.max(by: { $0.nanoseconds < $1.nanoseconds })?.kind else {
             return nil
         }
-        return "In that time no \(kind) succeeded, but some other operations did."
+        return "In that time no '\(kind)' succeeded, but some other operations did."
     }
 
     private func effect(of event: String, unlessHarmless noOutage: String?) -> String {
@@ -95,7 +99,8 @@ struct SingleRun {
             row.records.contains(where: \.isHalved) ? "on the side of the rest, " : "on the side with most nodes, "
         let clauses = figures.compactMap { figure in
             let side = figure.title == Figure.worstOutage.title && Figure.minorityOutage.isShown(for: [row]) ? main : ""
-            return figure.reading(of: row).map { "\(side)\(figure.noun) was \($0.words)" }
+            let scope = figure.title == Figure.worstOutage.title && partialOutage != nil ? " for some operations" : ""
+            return figure.reading(of: row).map { "\(side)\(figure.noun)\(scope) was \($0.words)" }
         }
         let story = event + FirstFault.sequel(in: [row])
         let effects =
