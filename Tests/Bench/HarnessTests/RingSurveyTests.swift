@@ -20,15 +20,14 @@ struct RingSurveyTests {
         func add(_ node: String) {
             if flaw == "revives" { members += removed }
             if flaw == "deaf", !removed.isEmpty { return }
+            if flaw == "substring", members.contains(where: { $0.name.contains(node) }) { return }
             if flaw == "tombstones", removed.contains(where: { $0.name == node }) { return }
             members.append((node, flaw == "order" ? members.count : flaw == "salted" ? process : 0))
         }
 
         func remove(_ node: String) -> Bool {
             removed += members.filter { $0.name == node }
-            if flaw == "prefix", let other = members.firstIndex(where: { $0.name != node && $0.name.hasPrefix(node) }) {
-                members.remove(at: other)
-            }
+            if flaw == "prefix" { members.removeAll { $0.name.hasPrefix(node) } }
             if flaw != "sticky" { members.removeAll { $0.name == node } }
             return true
         }
@@ -52,6 +51,7 @@ struct RingSurveyTests {
             ("revives", "deterministic", "membership"), ("tombstones", "consistent", "updateEqualsRebuild"),
             ("tombstones", "minimal", "membership"), ("deaf", "minimal", "membership"),
             ("prefix", "minimal", "monotoneOnRemove"), ("sticky", "consistent", "membership"),
+            ("substring", "minimal", "membership"),
         ] as [(String, String, String?)])
     func verdict(flaw: String, promise: String, property: String?) throws {
         var survey = RingSurvey(nodes: 4, keys: 1_000, seed: 1)

@@ -95,27 +95,40 @@ struct RingSurvey {
             compare("updateEqualsRebuild", shrunk, rebuilt, "two processes that got the same nodes in another order")
             compare("updateEqualsRebuild", grown, restored, "after a node had left and come back to one, two processes")
         }
-        if promise != .deterministic { try judgeLookalikes(promise, in: ring(of:)) }
+        let gainOfLookalike = try judgeLookalikes(promise, in: ring(of:))
         let gains = [(grown, newcomer), (regrown, newcomer), (restored, leaver)].map { owners, joiner in
             owners.ids.count { $0 == ids[joiner] }
         }
-        judgeMembership(counts, gained: gains.min() ?? 0)
+        judgeMembership(counts, gained: min(gains.min() ?? 0, gainOfLookalike))
         return figures
     }
 
     /// A ring may remove nodes by a prefix, or hash a name and a number without a separator.
-    private mutating func judgeLookalikes(_ promise: Promise, in ring: ([String]) throws -> any NamedRing) throws {
-        let (rest, leaver) = (Array(lookalikes.dropLast()), lookalikes[lookalikes.count - 1])
-        let shrinking = try ring(lookalikes)
-        let before = try owners(in: shrinking, among: lookalikes, isSample: true)
-        guard try shrinking.remove(leaver) else { return }
+    ///
+    /// - Returns: how many keys the last of those nodes got.
+    private mutating func judgeLookalikes(_ promise: Promise, in ring: ([String]) throws -> any NamedRing) throws -> Int
+    {
+        let all = [names[0]] + lookalikes
+        let (rest, leaver) = (Array(all.dropLast()), all[all.count - 1])
+        let others = "\(lookalikes[0]) to \(rest[rest.count - 1])"
+        let shrinking = try ring(all)
+        let before = try owners(in: shrinking, among: all, isSample: true)
+        let gain = before.ids.count { $0 == ids[leaver] }
+        if promise == .consistent {
+            let reversed = try owners(in: try ring(all.reversed()), among: all, isSample: true)
+            compare(
+                "updateEqualsRebuild", before, reversed,
+                "two processes that got \(leaver) and \(others) in another order")
+        }
+        guard promise != .deterministic, try shrinking.remove(leaver) else { return gain }
         let shrunk = try owners(in: shrinking, among: rest, isSample: true)
-        let event = "\(leaver) left a ring with \(rest[0]) to \(rest[rest.count - 1])"
+        let event = "\(leaver) left a ring with \(others)"
         let moves = PlacementMoves(from: before, to: shrunk, leavers: [ids[leaver]].compactMap(\.self))
         judge("monotoneOnRemove", moves.disruption(keys: before.ids.count), when: event, of: before.ids.count)
-        guard promise == .consistent else { return }
+        guard promise == .consistent else { return gain }
         let rebuilt = try owners(in: try ring(rest), among: rest, isSample: true)
         compare("updateEqualsRebuild", shrunk, rebuilt, "after \(event), two processes with the same nodes")
+        return gain
     }
 
     private mutating func owners(in ring: any NamedRing, among members: [String], isSample: Bool = false) throws
