@@ -190,20 +190,23 @@ extension HTTPInterface {
             }
             let taken = text.matches(of: /\$\{?(\w+)/).compactMap { ProcessInfo.processInfo.environment[String($0.1)] }
             // A mask for a short setting, such as a tenant's number, would garble messages.
-            let given = text.contains("$") ? taken : isCredential || looksLikeToken(text) ? [text] : []
-            let values = given.filter { isCredential || $0.count >= 8 }
+            let literals = text.split(separator: /\$\{?\w+\}?/).map { $0.trimmingCharacters(in: Self.joints) }
+            let isPlain = Self.plainFields.contains { key.value.lowercased().hasPrefix($0) }
+            let long = (taken + (isPlain ? [] : literals)).filter { $0.count >= 8 }
+            let values = long + (isCredential ? (text.contains("$") ? taken : [text]) : [])
             // A server may repeat a token without the name of its scheme.
-            all += values + values.compactMap { $0.split(separator: " ").last.map(String.init) }
+            let tokens = values.compactMap { $0.split(separator: " ").last.map(String.init) }
+            all += values + tokens.filter { isCredential || $0.count >= 8 }
         }
         return all
     }
 
-    /// Whether a text has a long word with letters and digits, as `application/json` or `no-cache` doesn't.
-    private static func looksLikeToken(_ text: String) -> Bool {
-        text.split(whereSeparator: \.isWhitespace).contains { word in
-            word.count >= 8 && word.contains(where: \.isLetter) && word.contains(where: \.isNumber)
-        }
-    }
+    /// The starts of the names of fields that describe a request, and hold no secret.
+    private static let plainFields = [
+        "accept", "cache-control", "connection", "content-", "host", "prefer", "user-agent",
+    ]
+    /// What may stand between a secret and a variable.
+    private static let joints = CharacterSet(charactersIn: " :;,/=-")
 
     /// A YAML value as the text of a JSON template. Variables with numbers or JSON stand without quotes.
     private static func json(_ node: Node) -> String {

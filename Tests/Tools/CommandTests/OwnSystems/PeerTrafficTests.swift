@@ -29,7 +29,7 @@ struct PeerTrafficTests {
 
     @Test(
         "a field may be named by the key, and a header reaches the leader's path but no report",
-        arguments: Tier.sample(1, of: ["Authorization: Bearer $SECRET", "X-Api: Bearer open-s3same"]))
+        arguments: Tier.sample(1, of: ["Authorization: Bearer $SECRET", "X-Api: 'open-simsim:$HOME'"]))
     func headers(field: String) async throws {
         let file = OwnSystem.smallStore("forwarder.py", way: "keyed", nodes: 1)
             .replacing("{get: {", with: "{headers: {\(field)}, get: {value: $KEY, ")
