@@ -85,7 +85,7 @@ struct FundsEvidence: Sendable {
     /// A saga may take a payee's spent money back by force, and give it again when it tries once more. Or later income
     /// may cover the debt. Its answers are then those of a saga that has waited.
     var blindSpot: String? {
-        floors == nil ? nil : "a saga can overdraw an account for a moment without any client seeing it; none saw that"
+        floors == nil ? nil : "a saga can overdraw an account for a moment without any client seeing it"
     }
 
     /// The verdict on `no-overdraft`; nil if the run hasn't tested it.

@@ -78,7 +78,7 @@ struct SingleRun {
         if let partial = partialOutage {
             let whole = outages.filter { $0.kind == nil }.map(\.nanoseconds).max() ?? 0
             let silence = " The longest time without any service was \(HumanUnits.duration(Double(whole)))."
-            return "These \(partial.hasFailures ? "kept failing" : "got no answer") while others succeeded."
+            return "Those operations \(partial.hasFailures ? "kept failing" : "got no answer") while others succeeded."
                 + (whole > OutageRecord.noteworthyNanoseconds ? silence : "")
         }
         guard let kind = outages.max(by: { $0.nanoseconds < $1.nanoseconds })?.kind else {

@@ -143,7 +143,7 @@ extension SystemSetup {
         if !kills.isEmpty,
             !kills.allSatisfy(\.namesHolder) || plan.inFlight > 1 || plan.faults.contains(where: \.threatensState)
         {
-            return "only 'kill holder' kills one of its clients, with --in-flight 1 and without faults of nodes"
+            return "only 'kill holder' kills one of its clients, with --in-flight 1 and without cuts or faults of nodes"
         }
         if clientsWithAdapters(in: plan) > Adapters.mostOfClients {
             return "each client needs an adapter of its own to be paused, killed or cut off, "
