@@ -9,8 +9,9 @@ struct HeldCall: Sendable {
     let listener: Int32
     let facts: cseccomp_call
 
-    /// Lets the kernel carry it out.
-    func release() { _ = cseccomp_release(listener, facts.id) }
+    /// Lets the kernel carry it out. Returns false if its thread has been interrupted or has ended.
+    @discardableResult
+    func release() -> Bool { cseccomp_release(listener, facts.id) == 0 }
 
     /// Ends it with an error number, or with 0, in the kernel's place.
     func answer(error: Int32) { _ = cseccomp_answer(listener, facts.id, error) }
@@ -32,6 +33,11 @@ struct HeldCall: Sendable {
         address.sin_family = sa_family_t(AF_INET)
         address.sin_addr = bytes.withUnsafeBytes { $0.loadUnaligned(fromByteOffset: 20, as: in_addr.self) }
         return (address, true)
+    }
+
+    var isOfUnixSocket: Bool {
+        memory(at: facts.address, count: 2)?.withUnsafeBytes { $0.loadUnaligned(as: sa_family_t.self) }
+            == sa_family_t(AF_UNIX)
     }
 
     /// A copy of the socket of such a call, which the caller closes; nil if the kernel gives none.

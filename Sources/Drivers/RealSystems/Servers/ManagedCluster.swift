@@ -112,7 +112,9 @@ final class ManagedCluster: MemberProcesses {
         cutsMembers = plan.faults.contains { $0.form?.isCut == true && $0.separatedClients?.isEmpty != false }
         let relay =
             network == nil && (layout.isRelayed || layout.relaysClients)
-            ? try PeerRelay(layout, uses: product.ports) { [members] in members.processes() } : nil
+            ? try PeerRelay(layout, uses: product.ports, seesDials: product.watchesConnections) { [members] in
+                members.processes()
+            } : nil
         if let hosts, plan.hasCuts || plan.surroundings.hasSlowLinks {
             links = try HostRouter(hosts, seed: plan.seed)
         } else {

@@ -41,8 +41,12 @@ final class PeerRelay: LinkKeeper, @unchecked Sendable {  // confined to the loo
     private let dials = PendingDials()
     private let ports: [[UInt16]]
     private let cutsAdapters: Bool
+    /// Whether a ``CallFilter`` shows it each new connection.
+    private let seesDials: Bool
     /// The member at each port that members have dialled past the relay, or may dial; nil for another program's port.
     private var portOwners: [UInt16: Int?] = [:]
+    /// The same for the processes that listen at Unix sockets.
+    private var processOwners: [pid_t: Int?] = [:]
     private let memberCount: Int
     private var listeners: [Int32] = []
     private var pipes: [ObjectIdentifier: Pipe] = [:]
@@ -66,12 +70,13 @@ final class PeerRelay: LinkKeeper, @unchecked Sendable {  // confined to the loo
     }
 
     /// - Parameter processes: returns the processes of each member.
-    init(_ layout: Layout, uses: [PortUse], processes: @escaping @Sendable () -> [[pid_t]]) throws {
+    init(_ layout: Layout, uses: [PortUse], seesDials: Bool, processes: @escaping @Sendable () -> [[pid_t]]) throws {
         loop = try EventLoop(label: "coordbench.relay")
         owners = SocketOwners(processes)
         self.processes = processes
         ports = layout.ports
         cutsAdapters = layout.cutsAdapters
+        self.seesDials = seesDials
         relaysClients = layout.relaysClients
         memberCount = layout.members.count
         for (member, ports) in layout.ports.enumerated() {
@@ -113,6 +118,8 @@ final class PeerRelay: LinkKeeper, @unchecked Sendable {  // confined to the loo
     var evidence: LinkEvidence? {
         var evidence = loop.ask { [self] in seen }
         if loop.ask({ [self] in isCutIdle }) { evidence.hasIdleCut = true }
+        // Listing all sockets may take seconds, for which the end of a cut would wait.
+        if seesDials, loop.ask({ [self] in !links.cuts.isEmpty }) { return evidence }
         evidence.bypass = evidence.bypass ?? MemberSockets(of: processes()).directPairs.first
         evidence.failure = evidence.failure ?? bypassOfAdapter
         return evidence
@@ -158,19 +165,43 @@ final class PeerRelay: LinkKeeper, @unchecked Sendable {  // confined to the loo
 
     /// Takes note of a connection that a member or an adapter makes. Short ones never show in a list of sockets.
     private func noteDial(by member: Int, to target: sockaddr_in) {
-        // The kernel takes 0.0.0.0 for this host.
-        guard [inet_addr(Layout.host), 0].contains(target.sin_addr.s_addr) else { return }
+        // The kernel takes 0.0.0.0 for this host, and 1 is the end of ::1.
+        let address = UInt32(bigEndian: target.sin_addr.s_addr)
+        guard address >> 24 == 127 || address <= 1 else { return }
         loop.perform { [self] in
             guard links.isImpaired || Links.isClient(member) else { return }
             let port = UInt16(bigEndian: target.sin_port)
             if portOwners[port] == nil { portOwners.updateValue(owners.listener(at: target), forKey: port) }
-            guard case let other?? = portOwners[port], other != member else { return }
-            if Links.isClient(member) {
-                directDials.insert(Links.Direction(from: member, to: other))
-                checkDirectDials()
-            } else if links.isImpaired(between: member, other) {
-                seen.bypass = (member, other)
+            if case let other?? = portOwners[port] { noteBypass(from: member, to: other) }
+        }
+    }
+
+    /// The same for a Unix socket, which says who listens once it is connected.
+    private func noteUnixDial(_ call: HeldCall) {
+        guard let socket = call.copySocket() else { return }
+        DispatchQueue.global().asyncAfter(deadline: .now() + .milliseconds(20)) { [self] in
+            // A `struct ucred`.
+            var peer: (process: pid_t, user: uid_t, group: gid_t) = (0, 0, 0)
+            var length = socklen_t(MemoryLayout.size(ofValue: peer))
+            getsockopt(socket, SOL_SOCKET, SO_PEERCRED, &peer, &length)
+            Glibc.close(socket)
+            let listener = peer.process
+            guard listener > 0 else { return }
+            loop.perform { [self] in
+                if processOwners[listener] == nil {
+                    processOwners.updateValue(processes().firstIndex { $0.contains(listener) }, forKey: listener)
+                }
+                if case let other?? = processOwners[listener] { noteBypass(from: call.member, to: other) }
             }
+        }
+    }
+
+    private func noteBypass(from sender: Int, to member: Int) {
+        if Links.isClient(sender) {
+            directDials.insert(Links.Direction(from: sender, to: member))
+            checkDirectDials()
+        } else if sender != member, links.isImpaired(between: sender, member) {
+            seen.bypass = (sender, member)
         }
     }
 
@@ -302,6 +333,10 @@ extension PeerRelay: CallWatcher {
     var watchedCalls: UInt32 { CSECCOMP_SOCKETS }
 
     func take(_ call: HeldCall) -> Bool {
+        if call.facts.kind == CSECCOMP_CONNECT, call.isOfUnixSocket {
+            noteUnixDial(call)
+            return false
+        }
         guard [CSECCOMP_CONNECT, CSECCOMP_BIND].contains(call.facts.kind), let (target, isMapped) = call.socketAddress
         else { return false }
         let isRelay = target.sin_addr.s_addr == inet_addr(Layout.relayHost)

@@ -214,7 +214,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
     private func surround(with surroundings: Surroundings?) {
         guard let cluster = cluster.value else { return }
         guard let surroundings else {
-            if request.plan.surroundings.hasSlowLinks { leak = leak ?? cluster.leak }
+            if request.plan.surroundings.hasSlowLinks || request.plan.hasCuts { leak = leak ?? cluster.leak }
             cluster.surround(with: Surroundings())
             if let firstEpoch { elections = elections(since: firstEpoch) }
             return

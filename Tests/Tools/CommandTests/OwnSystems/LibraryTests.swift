@@ -98,10 +98,12 @@ struct LibraryTests {
         #expect(run.result.status == library.status, "\(run.result.testDescription)")
     }
 
-    @Test("a cut that the library dials past is missed", arguments: Tier.sample(1, of: ["spare-route", "direct"]))
+    @Test(
+        "a cut that the library dials past is missed",
+        arguments: Tier.sample(1, of: ["spare-route", "spare-socket", "direct"]))
     func bypass(way: String) async throws {
         let run = try await OwnSystem.run(
-            file("lock", "exclusive", way: way),
+            file("lock", "exclusive", way: way).replacing("--save", with: "--unixsocket socket --save"),
             "--clients 2 --think 20ms --duration 1s --warm-up 0s --timeout 5s --fault '100ms partition c0|rest'")
         let failure = run.records.first?.faults.first?.failure
         #expect(failure?.contains("$ADDRESSES") == true, "\(run.result.testDescription)")

@@ -41,6 +41,14 @@ def transfer(request):
     return {}
 
 
+def dial(address):
+    if not address.startswith("./"):
+        return socket.create_connection(tuple(address.split(":")), 0.2)
+    server = socket.socket(socket.AF_UNIX)
+    server.connect(address)
+    return server
+
+
 def is_accepted(line):
     answers = []
     addresses = os.environ["ADDRESSES"]
@@ -48,10 +56,12 @@ def is_accepted(line):
         addresses = addresses.replace("127.0.0.2", "127.0.0.1")
     if way == "spare-route":
         addresses += "," + addresses.replace("127.0.0.2", "127.0.0.1")
+    if way == "spare-socket":
+        addresses += ",./socket"
     for address in addresses.split(","):
-        if way == "spare-route" and answers:
+        if way.startswith("spare-") and answers:
             break
-        with contextlib.suppress(OSError), socket.create_connection(tuple(address.split(":")), 0.2) as server:
+        with contextlib.suppress(OSError), dial(address) as server:
             server.sendall(line.encode() + b"\r\n")
             if answer := server.makefile().readline().strip():
                 answers.append(answer in ("+OK", ":1"))
