@@ -8,7 +8,8 @@ extension KeyValueSource: WriteStakingSource {
 
     package static func stakedWrites(_ number: Int, options: WorkloadOptions) -> [StakedWrite] {
         let place = options.keyCount + sparedKeys + number
-        let kinds = options.mix.kinds
+        // A cas needs a value that it can expect.
+        let kinds = options.mix.kinds + (options.mix.kinds.contains("cas") ? ["put"] : [])
         guard kinds.contains("put"), KeyValueNaming.number(.register, place) != nil else { return [] }
         let name = { KeyValueNaming.key($0, place, prefix: options.prefixBytes) }
         let (key, counter, list) = (name(.register), name(.counter), name(.list))
@@ -58,4 +59,17 @@ extension KeyValueSource: RewritingSource {
         guard case .value(let value)? = result as? KeyValueResponse else { return false }
         return LoadValues.sampleNumber(of: value).map { $0 > firstRewriteSample } == true
     }
+}
+
+// Without stakes, the load's own writes precede a loss of power. A delete may change nothing, and then needs no sync.
+extension KeyValueCommand: MixedOperation {
+    package var writes: Bool { KeyValueService.alwaysWrites(KeyValueService.kind(of: self)) }
+}
+
+extension LeanCommand: MixedOperation {
+    package var writes: Bool { KeyValueService.alwaysWrites(kind) }
+}
+
+extension KeyValueService {
+    fileprivate static func alwaysWrites(_ kind: Int) -> Bool { ["put", "increment", "append"].contains(kinds[kind]) }
 }

@@ -27,8 +27,18 @@ struct WriteTrailTests {
         #expect(last(leavesChanges: { _ in true }) == 200)
     }
 
-    @Test("a slow store gets the fewest writes, within three times the usual time")
+    @Test("it tells something after one turn of each kind, or after a write without a sync", arguments: [false, true])
+    func telling(hasSync: Bool) {
+        var trail = WriteTrail(8...200)
+        let states = (1...4).map { _ in
+            _ = trail.goesOn(after: WriteTrail.Write(hasSync: hasSync, hasLeftChanges: false), timeShare: 0)
+            return trail.isTelling
+        }
+        #expect(states == [!hasSync, !hasSync, !hasSync, true])
+    }
+
+    @Test("a slow store gets more time for the writes that are needed")
     func bounds() {
-        #expect([0, 1 / 32, 1 / 4, 1].map { last(timeOfEach: $0) } == [200, 32, 8, 3])
+        #expect([0, 1 / 32, 1 / 4, 1, 5].map { last(timeOfEach: $0) } == [200, 32, 8, 4, 2])
     }
 }

@@ -6,8 +6,9 @@ import Records
 package enum BlackoutStep: Sendable, Codable {
     case underWay
     case written
-    /// Other requests have ended in its place, which make room for the next write.
+    /// Other requests have ended in its place, or it has failed. The next one may follow.
     case prepared
+    case impossible
 }
 
 /// The load while all nodes are about to lose power.

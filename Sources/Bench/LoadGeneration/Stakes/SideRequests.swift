@@ -46,7 +46,9 @@ final class SideRequests<ProvidedService: Service> {
             let mustConverge = session.comparesReplicas && plan.nodes > 1
             return StakedWrites<Operation>(of: source, plan, probes: mustConverge ? probes : nil) {
                 [self] operation, place, done in
-                send(operation, by: place % session.share.clients.count) { _, _ in done() }
+                send(operation, by: place % session.share.clients.count) { answer, _ in
+                    if case .answered = answer { done(true) } else { done(false) }
+                }
             }
         }
         guard let source = ProvidedService.Source.self as? any LockStakingSource.Type,

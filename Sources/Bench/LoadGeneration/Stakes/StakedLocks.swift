@@ -64,7 +64,7 @@ final class StakedLocks: Stakes {
             withdrawals += 1
             return withdrawLocksOfBlackout { done(.prepared) }
         }
-        guard let slot = freeSlot else { return done(.written) }
+        guard let slot = freeSlot else { return done(.impossible) }
         let now = MonotonicClock.now()
         let lock = StakedLock(
             slot: slot, lease: plan.workload.leaseNanoseconds, timeout: plan.timeoutNanoseconds, requests, at: now)

@@ -9,7 +9,7 @@ import Records
 final class StakedWrites<Operation>: Stakes {
     typealias Stake = (write: Operation, read: Operation, removal: Operation, shellCommand: String)
     /// Sends an operation with the client that a script's operation at this place has.
-    typealias Send = (Operation, _ place: Int, _ then: @escaping () -> Void) -> Void
+    typealias Send = (Operation, _ place: Int, _ then: @escaping (_ isAnswered: Bool) -> Void) -> Void
 
     /// The writes during each fault, and the alarms at which they are sent.
     struct Probes {
@@ -20,6 +20,7 @@ final class StakedWrites<Operation>: Stakes {
     private static var most: Int { 256 }
     /// The further writes of one ``Blackout``, and of all. The sources have values for 1,000 writes.
     private static var mostOfBlackouts: (each: Int, all: Int) { (200, 700) }
+    private static var mostFailures: Int { 16 }
     /// The time in which a fault takes effect.
     private static var strikeNanoseconds: UInt64 { .milliseconds(50) }
 
@@ -30,6 +31,8 @@ final class StakedWrites<Operation>: Stakes {
     /// The rest of the series that is being placed.
     private var rest: ArraySlice<Stake> = []
     private var placedInBlackouts = 0
+    /// The failed writes of the present blackout.
+    private var failures = 0
     private let send: Send
     private let waitNanoseconds: UInt64
     /// The time until which the next fault waits for the latest write; 0 once that has ended.
@@ -58,6 +61,7 @@ final class StakedWrites<Operation>: Stakes {
         isThreatened = true
         // A later write of the series would hide the loss of an earlier one.
         rest = []
+        failures = 0
         // Faults that strike together share a write.
         guard now > latest + 5 * waitNanoseconds, hasRoom, let next = stake(placed.count) else {
             return
@@ -66,7 +70,7 @@ final class StakedWrites<Operation>: Stakes {
         latest = now
         // After the first fault the servers may be down, and waiting would prolong that.
         deadline = now + waitNanoseconds + (placed.count == 2 ? .milliseconds(230) : 0)
-        send(next.write, placed.count - 1) { [self] in if latest == now { deadline = 0 } }
+        send(next.write, placed.count - 1) { [self] _ in if latest == now { deadline = 0 } }
     }
 
     /// Each kind of write gets two turns. The first two blackouts may have more, which leaves enough for later ones.
@@ -79,10 +83,18 @@ final class StakedWrites<Operation>: Stakes {
 
     func placeOneMore(then done: @escaping (BlackoutStep) -> Void) {
         if rest.isEmpty { rest = series(placed.count)[...] }
-        guard !isSettled, let next = rest.popFirst() else { return done(.written) }
+        guard !isSettled, failures < Self.mostFailures, placedInBlackouts < Self.mostOfBlackouts.all,
+            let next = rest.popFirst()
+        else { return done(.impossible) }
         placed.append(next)
         placedInBlackouts += 1
-        send(next.write, placed.count - 1) { done(.written) }
+        send(next.write, placed.count - 1) { [self] isAnswered in
+            guard !isAnswered else { return done(.written) }
+            // The later writes of its series might change nothing. The next one has another client.
+            rest = []
+            failures += 1
+            done(.prepared)
+        }
     }
 
     func isPlacing(at now: UInt64) -> Bool { now < deadline }
@@ -98,7 +110,7 @@ final class StakedWrites<Operation>: Stakes {
         for _ in 0..<count {
             guard !isSettled, hasRoom, let next = stake(placed.count) else { return }
             placed.append(next)
-            send(next.write, placed.count - 1) {}
+            send(next.write, placed.count - 1) { _ in }
         }
     }
 

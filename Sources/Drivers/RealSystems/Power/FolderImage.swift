@@ -29,7 +29,8 @@ struct FolderImage: Sendable {
     private let folder: String
     private let bounds: Bounds
     /// The files that the image shares with the folder, so that their later writes stay.
-    private let kept: Set<FileID>
+    let kept: Set<FileID>
+    private var keptPaths: [String] = []
     private var generation = 0
     private var copy: String { "\(folder).image\(generation)" }
     /// When all data was last taken for durable, in nanoseconds since 1970.
@@ -62,7 +63,25 @@ struct FolderImage: Sendable {
     func atDeath() throws -> FolderImage { kept.isEmpty ? self : try advanced(by: SyncedData()) }
 
     /// Whether a file that a sync has covered has been written since.
-    var hasWriteAfterSync: Bool { copied.contains { everSynced.touches($0.key) && hasChanged($0.value.path) } }
+    var hasWriteAfterSync: Bool {
+        copied.contains { id, file in
+            // A write to mapped memory may leave the file's time as it is.
+            guard everSynced.parts[id] == nil else {
+                return cfiles_copy_changes(folder + file.path, copy + file.path, Self.sectorBytes, 0) > 0
+            }
+            return everSynced.touches(id) && hasChanged(file.path)
+        }
+    }
+
+    /// The sizes and times of the kept files, which change with a write.
+    var stateOfKeptFiles: Set<[Int]> {
+        Set(
+            keptPaths.map { path in
+                var facts = stat()
+                lstat(copy + path, &facts)
+                return [facts.st_size, facts.st_mtim.tv_sec, facts.st_mtim.tv_nsec]
+            })
+    }
 
     /// Where a file of the image gets its data.
     private enum Content {
@@ -97,6 +116,7 @@ struct FolderImage: Sendable {
 
     private mutating func build(_ content: (FileID, _ birth: Int) -> Content) throws {
         copied = [:]
+        keptPaths = []
         entries = 0
         bytes = 0
         do {
@@ -133,6 +153,7 @@ struct FolderImage: Sendable {
             }
         default:
             guard !path.isEmpty else { throw DeploymentError("power-off needs $DATA to stay a folder") }
+            if kept.contains(FileID(facts)) { keptPaths.append(path) }
             return try require(link(source, target), path)
         }
         try require(cfiles_copy_attributes(source, target), path)

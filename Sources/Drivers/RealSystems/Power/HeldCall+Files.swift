@@ -9,6 +9,12 @@ extension HeldCall {
         return stat("/proc/\(facts.thread)/fd/\(facts.descriptor)", &found) == 0 ? FolderImage.FileID(found) : nil
     }
 
+    /// Whether it is the same sync as an earlier call.
+    func repeats(_ earlier: HeldCall) -> Bool {
+        guard facts.kind == earlier.facts.kind, facts.descriptor == earlier.facts.descriptor else { return false }
+        return facts.kind != CSECCOMP_MSYNC || facts.length == earlier.facts.length
+    }
+
     /// Nil for other calls, or if they can't be read.
     var openFlags: Int32? {
         if facts.kind == CSECCOMP_OPEN { return Int32(truncatingIfNeeded: facts.flags) }

@@ -1,7 +1,6 @@
 import CSeccomp
 import Deployments
 import Glibc
-import LoadGeneration
 import LoopbackRuntime
 import Measurement
 import ProtocolKit
@@ -51,7 +50,7 @@ extension ManagedCluster {
         for member in layout.members { power?.endWithholding(of: member)?.image?.discard() }
     }
 
-    private func takeImages(of struck: [Int], _ power: PowerSupply) throws -> [WritableFiles] {
+    func takeImages(of struck: [Int], _ power: PowerSupply) throws -> [WritableFiles] {
         defer { for member in struck where members.with({ !$0[member].isPaused }) { send(SIGCONT, to: member) } }
         for member in struck { send(SIGSTOP, to: member) }
         return try struck.map { member in
@@ -66,95 +65,8 @@ extension ManagedCluster {
         }
     }
 
-    private func takeImagesAndPassSyncs(of struck: [Int], _ power: PowerSupply, _ load: (any BlackoutLoad)?) throws
-        -> [WritableFiles]
-    {
-        let isBlackout = members.with { all in all.indices.allSatisfy { struck.contains($0) || all[$0].groups.isEmpty }
-        }
-        guard isBlackout, let load, let writes = load.holdUsers() else {
-            let files = try takeImages(of: struck, power)
-            try passSyncsOfLoad(of: struck, power)
-            return files
-        }
-        defer { load.releaseUsers() }
-        let files = try takeImages(of: struck, power)
-        try follow(writes, of: load, at: struck, power)
-        return files
-    }
-
-    /// Passes syncs for the time of a step, or until some have passed. An operation may need several, one after the other.
-    private func passSyncsOfLoad(of struck: [Int], _ power: PowerSupply) throws {
-        var patience = Patience(nanoseconds: power.stepNanoseconds, isCancelled: isCancelled)
-        var rounds = 0
-        // Each round visits all files.
-        let limit = Patience(nanoseconds: 5 * power.stepNanoseconds)
-        while !limit.isOver, !patience.isOver, rounds < 8 {
-            Pause.milliseconds(2)
-            let waiting = power.waitingMembers(among: struck)
-            guard !waiting.isEmpty else { continue }
-            for member in waiting { try passSyncs(of: member, power) }
-            rounds += 1
-            if rounds < 4 { patience = Patience(nanoseconds: power.stepNanoseconds / 2, isCancelled: isCancelled) }
-        }
-    }
-
-    /// Lets the load make one write after the other, and passes the syncs that come before each answer.
-    private func follow(_ writes: ClosedRange<Int>, of load: any BlackoutLoad, at struck: [Int], _ power: PowerSupply)
-        throws
-    {
-        let start = MonotonicClock.now()
-        var trail = WriteTrail(writes)
-        power.state.update { $0.followedWrites = $0.followedWrites ?? 0 }
-        while let write = try followWrite(of: load, at: struck, power) {
-            power.state.update { $0.followedWrites? += 1 }
-            let timeShare = Double(MonotonicClock.now() - start) / Double(9 * power.stepNanoseconds)
-            guard trail.goesOn(after: write, timeShare: timeShare) else { return }
-        }
-    }
-
-    /// Nil if the write doesn't end in time.
-    private func followWrite(of load: any BlackoutLoad, at struck: [Int], _ power: PowerSupply) throws -> WriteTrail
-        .Write?
-    {
-        let patience = Patience(nanoseconds: 5 * power.stepNanoseconds, isCancelled: isCancelled)
-        var hasSync = false
-        load.write()
-        while !patience.isOver {
-            Pause.milliseconds(1)
-            // In this order, a sync that follows the answer isn't passed.
-            let waiting = power.waitingMembers(among: struck)
-            switch load.step {
-            case nil: return nil
-            case .underWay:
-                for member in waiting { try passSyncs(of: member, power) }
-                if !waiting.isEmpty { hasSync = true }
-            case .prepared:
-                hasSync = false
-                load.write()
-            case .written:
-                let held = power.state.value.withholdings
-                let hasLeftChanges = struck.contains { held[$0]?.image?.hasWriteAfterSync == true }
-                return WriteTrail.Write(hasSync: hasSync, hasLeftChanges: hasLeftChanges)
-            }
-        }
-        return nil
-    }
-
-    private func passSyncs(of member: Int, _ power: PowerSupply) throws {
-        send(SIGSTOP, to: member)
-        defer { send(SIGCONT, to: member) }
-        _ = try awaitStandstill(of: member)
-        guard let held = power.state.value.withholdings[member] else { return }
-        let image = try held.image?.advanced(by: held.syncs.reduce(SyncedData()) { $0.union($1.data) })
-        power.state.update {
-            $0.withholdings[member]?.image = image
-            $0.withholdings[member]?.syncs.removeFirst(held.syncs.count)
-        }
-        for sync in held.syncs { sync.call.release() }
-    }
-
     /// Waits until each thread has finished its write or its sync, and returns the member's processes.
-    private func awaitStandstill(of member: Int) throws -> [pid_t] {
+    func awaitStandstill(of member: Int) throws -> [pid_t] {
         for _ in 0..<20 {
             let patience = Patience(nanoseconds: .milliseconds(500))
             let processes = members.processes()[member]
@@ -196,10 +108,10 @@ extension ManagedCluster {
         let usesFolder =
             withholding.synced != SyncedData() || !withholding.writes.isEmpty || withholding.image?.isOutdated == true
             || changed.contains { $0.hasPrefix(withholding.folder + "/") }
-        let mixed = open.mixed.first { changed.contains($0.path) && !withholding.synced.touches($0.id) }
+        let mixed = open.mixed.first { changed.contains($0) }
         power.state.update {
             if usesFolder { $0.hasMetWrites = true }
-            if let mixed { $0.mixedFile = Printable.line(mixed.path.replacing(withholding.folder, with: "$DATA")) }
+            if let mixed { $0.mixedFile = Printable.line(mixed.replacing(withholding.folder, with: "$DATA")) }
         }
         // A server with a log in its folder uses shared memory only between its processes.
         let outside = (changed + open.mapped + withholding.outsideFiles.sorted()).filter { path in

@@ -16,6 +16,8 @@ final class PowerSupply: CallWatcher {
         /// The calls that would write durably after their release, and so wait until the member's death.
         var writes: [HeldCall] = []
         var synced = SyncedData()
+        /// By thread, the sync that has passed and will come again. Before Linux 5.19, a stop interrupts a held call.
+        var repeats: [UInt32: HeldCall] = [:]
         var calls: [HeldCall] { syncs.map(\.call) + writes }
         /// The first files outside its folder that it has opened for writing.
         var outsideFiles: Set<String> = []
@@ -35,6 +37,9 @@ final class PowerSupply: CallWatcher {
         var longestNanoseconds: UInt64?
         /// The writes that went out one at a time; nil unless all members have lost power under such a load.
         var followedWrites: Int?
+        /// Whether those writes have ever been enough, and whether a call has blocked them that can't pass.
+        var hasTellingTrail = false
+        var hasBlockedWrite = false
         /// Whether any member has written to its folder in such a time.
         var hasMetWrites = false
         /// A file whose unsynced writes couldn't be told from its durable ones.
@@ -71,6 +76,21 @@ final class PowerSupply: CallWatcher {
         return members.filter { held[$0]?.syncs.isEmpty == false }
     }
 
+    func images(of members: [Int]) -> [FolderImage] {
+        let held = state.value.withholdings
+        return members.compactMap { held[$0]?.image }
+    }
+
+    func note(_ trail: WriteTrail, at members: [Int]) {
+        state.update { state in
+            state.followedWrites = (state.followedWrites ?? 0) + trail.count
+            if trail.isTelling { state.hasTellingTrail = true }
+            if members.contains(where: { state.withholdings[$0]?.writes.isEmpty == false }) {
+                state.hasBlockedWrite = true
+            }
+        }
+    }
+
     var watchedCalls: UInt32 { CSECCOMP_SYNCS | CSECCOMP_DURABILITY }
 
     var hasDeniedRing: Bool { state.value.hasDeniedRing }
@@ -87,6 +107,11 @@ final class PowerSupply: CallWatcher {
         let state = state.value
         if let file = state.mixedFile {
             return "power-off took nothing from \(file), which is open both with O_DSYNC and without"
+        }
+        if state.followedWrites != nil, !state.hasTellingTrail {
+            return state.hasBlockedWrite
+                ? "power-off can't follow writes that use io_submit or RWF_DSYNC, or open a file with O_DSYNC each time"
+                : "too few writes were answered just before all nodes lost power, so their syncs weren't tested"
         }
         guard state.longestNanoseconds != nil, !state.hasMetWrites else { return nil }
         return "no node wrote to its folder just before it lost power, so its syncs weren't tested"
@@ -124,13 +149,14 @@ final class PowerSupply: CallWatcher {
 extension PowerSupply.Withholding {
     /// Holds each call but an ordinary open. Writes to a file that is opened with `O_DSYNC` would need no further call.
     fileprivate mutating func take(_ call: HeldCall) -> Bool {
+        if let passed = repeats.removeValue(forKey: call.facts.thread), call.repeats(passed) { return false }
         if [CSECCOMP_FSYNC, CSECCOMP_MSYNC, CSECCOMP_OTHER_SYNC].contains(call.facts.kind) {
             let data = SyncedData(of: call)
             syncs.append((call, data))
             synced = synced.union(data)
             return true
         }
-        guard let flags = call.openFlags, flags & O_DSYNC == 0 else {
+        guard let flags = call.openFlags, flags & O_DSYNC == 0 || opensKeptFile(call) else {
             writes.append(call)
             return true
         }
@@ -140,5 +166,11 @@ extension PowerSupply.Withholding {
             outsideFiles.insert(path)
         }
         return false
+    }
+
+    private func opensKeptFile(_ call: HeldCall) -> Bool {
+        var facts = stat()
+        guard let path = call.openedFile, stat(path, &facts) == 0 else { return false }
+        return image?.kept.contains(FolderImage.FileID(facts)) == true
     }
 }

@@ -61,11 +61,9 @@ struct WritableFiles: Sendable {
     }
 
     /// The files with `O_DSYNC` that can also be written to without it.
-    var mixed: [(path: String, id: FolderImage.FileID)] {
+    var mixed: [String] {
         let plain = entries.filter { $0.flags & O_DSYNC == 0 }.map(\.path) + mapped
-        return entries.filter { $0.flags & O_DSYNC != 0 && plain.contains($0.path) }.map {
-            ($0.path, FolderImage.FileID($0.facts))
-        }
+        return entries.filter { $0.flags & O_DSYNC != 0 }.map(\.path).filter(plain.contains)
     }
 
     /// The files that have been written to since, and are still open.

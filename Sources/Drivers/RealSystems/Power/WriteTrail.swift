@@ -3,7 +3,7 @@
 /// The next sync would make up for a write that wasn't durable. So the last write should be one that looks like that.
 struct WriteTrail {
     struct Write {
-        /// Whether a sync has passed between its request and its answer.
+        /// Whether a sync has passed between its request and its answer, or a file with `O_DSYNC` has changed.
         var hasSync: Bool
         /// Whether it has left changes in a file that is synced at other times.
         var hasLeftChanges: Bool
@@ -11,8 +11,10 @@ struct WriteTrail {
 
     /// How many writes are needed, and how many are possible.
     private let bounds: ClosedRange<Int>
-    private var count = 0
+    private(set) var count = 0
     private var hasCleanWrite = false
+    /// Whether each kind of write has had a turn, or one has lacked a sync.
+    private(set) var isTelling = false
 
     init(_ bounds: ClosedRange<Int>) { self.bounds = bounds }
 
@@ -21,11 +23,13 @@ struct WriteTrail {
     /// - Parameter timeShare: how much of the usual time for all writes has passed.
     mutating func goesOn(after write: Write, timeShare: Double) -> Bool {
         count += 1
+        if !write.hasSync || 2 * count >= bounds.lowerBound { isTelling = true }
         guard write.hasSync, count < bounds.upperBound else { return false }
         // A sound store may leave changes that no answer depends on. So only the second half of the writes can end by one.
         let isLate = 2 * count > bounds.lowerBound && (2 * count > bounds.upperBound || timeShare > 0.5)
         if write.hasLeftChanges, hasCleanWrite, isLate { return false }
         if !write.hasLeftChanges { hasCleanWrite = true }
+        guard isTelling else { return timeShare < 10 }
         return timeShare < (count < bounds.lowerBound ? 3 : 1)
     }
 }
