@@ -18,7 +18,7 @@ package protocol BlackoutLoad {
     /// Makes the users wait, and returns how many writes are needed and how many are possible. If nil, the users go on.
     func holdUsers() -> ClosedRange<Int>?
 
-    /// Begins the next write.
+    /// Begins the next write. If the last one is still under way, another client makes it.
     func write()
 
     /// Nil if the load is lost.

@@ -10,7 +10,7 @@ struct WriteTrailTests {
     ) -> Int? {
         var trail = WriteTrail(8...200)
         return (1...1_000).first { number in
-            let write = WriteTrail.Write(hasSync: !lacksSync(number), hasLeftChanges: leavesChanges(number))
+            let write = WriteTrail.Write(hasSync: !lacksSync(number), isDoubtful: leavesChanges(number))
             return !trail.goesOn(after: write, timeShare: Double(number) * timeOfEach)
         }
     }
@@ -25,13 +25,14 @@ struct WriteTrailTests {
         #expect(last(leavesChanges: { $0 % 10 == 0 }) == 110)
         #expect(last(leavesChanges: { $0 % 10 == 0 }, timeOfEach: 1 / 32) == 20)
         #expect(last(leavesChanges: { _ in true }) == 200)
+        #expect(last(leavesChanges: { $0 % 9 == 2 }, timeOfEach: 1 / 8) == 11)
     }
 
     @Test("it tells something after one turn of each kind, or after a write without a sync", arguments: [false, true])
     func telling(hasSync: Bool) {
         var trail = WriteTrail(8...200)
         let states = (1...4).map { _ in
-            _ = trail.goesOn(after: WriteTrail.Write(hasSync: hasSync, hasLeftChanges: false), timeShare: 0)
+            _ = trail.goesOn(after: WriteTrail.Write(hasSync: hasSync, isDoubtful: false), timeShare: 0)
             return trail.isTelling
         }
         #expect(states == [!hasSync, !hasSync, !hasSync, true])

@@ -19,6 +19,8 @@ struct Blackout {
     /// The users that wait.
     var held: [LoadMachine.Attempt] = []
     var step: BlackoutStep?
+    /// Counts the writes, since one that was given up may still end.
+    var serial = 0
     /// Whether the users are to make that write, and the one whose operation is under way.
     var wantsUser = false
     var single: (user: Int, writes: Bool)?
@@ -47,9 +49,13 @@ extension LoadSession {
 
     package func writeInBlackout() {
         loop.perform { [self] in
-            guard blackout != nil else { return }
+            guard let serial = blackout.map({ $0.serial + 1 }) else { return }
+            blackout?.serial = serial
             blackout?.step = .underWay
-            if let stakes { return stakes.placeOneMore { [unowned self] in blackout?.step = $0 } }
+            if let stakes {
+                return stakes.placeOneMore { [unowned self] in if blackout?.serial == serial { blackout?.step = $0 } }
+            }
+            blackout?.single = nil
             blackout?.wantsUser = true
             sendNextUser()
         }

@@ -20,6 +20,7 @@ final class StakedLocks: Stakes {
     /// Those that the present blackout has taken, and how often it has released them.
     private var ofBlackout: [StakedLock] = []
     private var withdrawals = 0
+    private var clientOfBlackout = 0
     private var comingFault: (number: Int, time: UInt64)?
     private var deadline: UInt64 = 0
     private var latestFault: Int?
@@ -59,6 +60,7 @@ final class StakedLocks: Stakes {
 
     /// Only a few locks can be staked at a time, so earlier ones of a blackout are released.
     func placeOneMore(then done: @escaping (BlackoutStep) -> Void) {
+        if ofBlackout.last?.isWanted == true { clientOfBlackout += 1 }
         // With a fixed order, a sync that is skipped at a fixed period might always be that of a release.
         if ofBlackout.count > withdrawals % 3 || (freeSlot == nil && !ofBlackout.isEmpty) {
             withdrawals += 1
@@ -68,6 +70,7 @@ final class StakedLocks: Stakes {
         let now = MonotonicClock.now()
         let lock = StakedLock(
             slot: slot, lease: plan.workload.leaseNanoseconds, timeout: plan.timeoutNanoseconds, requests, at: now)
+        lock.client = clientOfBlackout
         lock.onGrant = { done(.written) }
         all.append(lock)
         ofBlackout.append(lock)

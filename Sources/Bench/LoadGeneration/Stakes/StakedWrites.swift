@@ -33,6 +33,8 @@ final class StakedWrites<Operation>: Stakes {
     private var placedInBlackouts = 0
     /// The failed writes of the present blackout.
     private var failures = 0
+    /// The number of its latest write, unless that has been answered.
+    private var unanswered: Int?
     private let send: Send
     private let waitNanoseconds: UInt64
     /// The time until which the next fault waits for the latest write; 0 once that has ended.
@@ -62,6 +64,7 @@ final class StakedWrites<Operation>: Stakes {
         // A later write of the series would hide the loss of an earlier one.
         rest = []
         failures = 0
+        unanswered = nil
         // Faults that strike together share a write.
         guard now > latest + 5 * waitNanoseconds, hasRoom, let next = stake(placed.count) else {
             return
@@ -82,18 +85,23 @@ final class StakedWrites<Operation>: Stakes {
     }
 
     func placeOneMore(then done: @escaping (BlackoutStep) -> Void) {
+        if unanswered != nil {
+            // The later writes of its series might change nothing.
+            rest = []
+            failures += 1
+        }
         if rest.isEmpty { rest = series(placed.count)[...] }
         guard !isSettled, failures < Self.mostFailures, placedInBlackouts < Self.mostOfBlackouts.all,
             let next = rest.popFirst()
         else { return done(.impossible) }
         placed.append(next)
         placedInBlackouts += 1
-        send(next.write, placed.count - 1) { [self] isAnswered in
-            guard !isAnswered else { return done(.written) }
-            // The later writes of its series might change nothing. The next one has another client.
-            rest = []
-            failures += 1
-            done(.prepared)
+        let number = placed.count
+        unanswered = number
+        // A client that gets answers makes the next write too.
+        send(next.write, failures) { [self] isAnswered in
+            if isAnswered, unanswered == number { unanswered = nil }
+            done(isAnswered ? .written : .prepared)
         }
     }
 

@@ -46,42 +46,60 @@ extension ManagedCluster {
     {
         let start = MonotonicClock.now()
         var trail = WriteTrail(writes)
-        while let write = try followWrite(of: load, at: struck, power) {
+        while true {
+            // A member that has fallen behind would count for the next write.
+            for member in power.waitingMembers(among: struck) where trail.count > 0 { try passSyncs(of: member, power) }
+            let first = trail.count % struck.count
+            guard let write = try followWrite(of: load, at: Array(struck[first...] + struck[..<first]), power) else {
+                break
+            }
             let timeShare = Double(MonotonicClock.now() - start) / Double(9 * power.stepNanoseconds)
             guard trail.goesOn(after: write, timeShare: timeShare) else { break }
         }
         power.note(trail, at: struck)
     }
 
-    /// Nil if the write doesn't end in time.
+    /// Nil if no write ends in time.
+    ///
+    /// - Parameter struck: in the order in which their syncs pass.
     private func followWrite(of load: any BlackoutLoad, at struck: [Int], _ power: PowerSupply) throws -> WriteTrail
         .Write?
     {
         let patience = Patience(nanoseconds: 15 * power.stepNanoseconds, isCancelled: isCancelled)
-        let keptStates = { power.images(of: struck).map(\.stateOfKeptFiles) }
-        var earlier = keptStates()
-        var hasSync = false
-        load.write()
         while !patience.isOver {
-            Pause.milliseconds(1)
-            // In this order, a sync that follows the answer isn't passed.
-            let waiting = power.waitingMembers(among: struck)
-            switch load.step {
+            let earlier = power.images(of: struck).map(\.stateOfKeptFiles)
+            var turns = SyncTurns(order: struck, stepNanoseconds: power.stepNanoseconds, at: MonotonicClock.now())
+            load.write()
+            switch try passSyncs(during: load, in: &turns, power, patience) {
             case nil, .impossible: return nil
-            case .underWay:
-                for member in waiting { try passSyncs(of: member, power) }
-                if !waiting.isEmpty { hasSync = true }
-            case .prepared:
-                earlier = keptStates()
-                hasSync = false
-                load.write()
+            case .underWay, .prepared: continue
             case .written:
-                return WriteTrail.Write(
-                    hasSync: hasSync || keptStates() != earlier,
-                    hasLeftChanges: power.images(of: struck).contains(where: \.hasWriteAfterSync))
+                let later = power.images(of: struck).map(\.stateOfKeptFiles)
+                let synced = struck.indices.count { turns.passed.contains(struck[$0]) || later[$0] != earlier[$0] }
+                let waiting = power.waitingMembers(among: struck)
+                let hasChanges = power.images(of: struck.filter { !waiting.contains($0) }).contains(
+                    where: \.hasWriteAfterSync)
+                return WriteTrail.Write(hasSync: synced > 0, isDoubtful: hasChanges || 2 * synced <= struck.count)
             }
         }
         return nil
+    }
+
+    /// Returns the write's state when it has ended, or when nothing has happened for long, as at a paused member.
+    private func passSyncs(
+        during load: any BlackoutLoad, in turns: inout SyncTurns, _ power: PowerSupply, _ patience: Patience
+    ) throws -> BlackoutStep? {
+        while !patience.isOver, !turns.isIdle(at: MonotonicClock.now()) {
+            Pause.milliseconds(1)
+            // In this order, a sync that follows the answer isn't passed.
+            let waiting = power.waitingMembers(among: turns.order)
+            let step = load.step
+            guard step == .underWay else { return step }
+            guard let member = turns.next(among: waiting, at: MonotonicClock.now()) else { continue }
+            try passSyncs(of: member, power)
+            turns.notePass(of: member, at: MonotonicClock.now())
+        }
+        return .underWay
     }
 
     private func passSyncs(of member: Int, _ power: PowerSupply) throws {

@@ -89,6 +89,14 @@ struct PowerLossTests {
         }
     }
 
+    @Test("a paused node doesn't keep the others from being tested", .enabled(if: Tier.isAll), arguments: 0..<3)
+    func paused(node: Int) async throws {
+        try await RealRun.showing(
+            "etcd --durability synced --rate 200 --key-count 32 --fault '1s pause \(node)' --fault '8s power-off all for 1s'",
+            seconds: 25
+        ) { $0.verdict.isCorrect }
+    }
+
     @Test(
         "a loss that could take nothing is no pass",
         arguments: Tier.sample(

@@ -1,0 +1,24 @@
+import Testing
+
+@testable import RealSystems
+
+@Suite("The order in which nodes sync a write")
+struct SyncTurnsTests {
+    @Test("a further node waits for a possible answer, and one that has had its turn doesn't")
+    func turns() {
+        var turns = SyncTurns(order: [1, 2, 0], stepNanoseconds: 120, at: 0)
+        #expect(turns.next(among: [0], at: 50) == nil)
+        #expect(turns.next(among: [0, 1], at: 51) == 1)
+        turns.notePass(of: 1, at: 55)
+        #expect(turns.next(among: [0, 1], at: 56) == 1)
+        #expect(turns.next(among: [0, 2], at: 64) == nil)
+        #expect(turns.next(among: [0, 2], at: 65) == 2)
+        #expect([535, 536].map(turns.isIdle) == [false, true])
+    }
+
+    @Test("a node passes out of order if the earlier ones don't ask")
+    func absent() {
+        var turns = SyncTurns(order: [1, 0], stepNanoseconds: 120, at: 0)
+        #expect([50, 59, 60].map { turns.next(among: [0], at: $0) } == [nil, nil, 0])
+    }
+}
