@@ -58,7 +58,8 @@ extension ManagedCluster {
         let directions = { (from: [Int], to: [Int]) in
             Set(from.flatMap { sender in to.filter { $0 != sender }.map { Links.Direction(from: sender, to: $0) } })
         }
-        if fault.isCut, let leak = links?.evidence?.bypass.map(words(onBypass:)) {
+        // Looking for a bypass may take so long that a staked lock expires, and concerns only links between members.
+        if fault.isCut, separatesMembers, let leak = links?.evidence?.bypass.map(words(onBypass:)) {
             throw RuntimeError.unsupportedFault(fault: "\(fault)", reason: leak)
         }
         network?.note(fault)
