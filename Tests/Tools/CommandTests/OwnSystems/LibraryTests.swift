@@ -140,10 +140,11 @@ struct LibraryTests {
     func deadClient() async throws {
         let run = try await OwnSystem.run(
             file("lock", "exclusive", way: "none"),
-            "--clients 2 --think 5ms --lease 200ms --duration 1s --warm-up 0s --timeout 20s --fault '200ms kill holder'"
+            "--clients 3 --key-count 1 --hold 20ms --lease 200ms --duration 2s --warm-up 0s --timeout 20s "
+                + "--fault '200ms kill holder'"
         )
         let record = try #require(run.records.first, "\(run.result.testDescription)")
-        #expect(record.arrivals.inFlightAtEnd == 0 && !record.verdict.isViolated, "\(run.result.testDescription)")
+        #expect(record.arrivals.inFlightAtEnd == 0 && record.verdict.isCorrect, "\(run.result.testDescription)")
     }
 
     @Test("a release that ignores the owner shows under a light load too")
