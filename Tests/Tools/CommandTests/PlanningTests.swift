@@ -24,8 +24,19 @@ struct PlanningTests {
             var variant: String
             var clients: Int
             var nodes: Int
+            var windowNanoseconds: UInt64
         }
         var trials: [Trial]
+    }
+
+    @Test(
+        "real servers get time to recover from a loss of power, and so do the systems beside them",
+        arguments: [(["redis", "raft"], UInt64(12)), (["raft"], 5), (["redis", "--duration", "4s"], 4)])
+    func powerWindow(words: [String], seconds: UInt64) async throws {
+        let flags = ["--fault", "2s power-off all for 1s", "--dry-run", "--format", "json"]
+        let result = try await Command.run(["run"] + words + flags)
+        let plan = try JSONDecoder().decode(Plan.self, from: Data(result.output.utf8))
+        #expect(Set(plan.trials.map(\.windowNanoseconds)) == [seconds * 1_000_000_000])
     }
 
     @Test("list prints the catalogue as JSON")

@@ -99,6 +99,19 @@ extension MatrixExpansion {
         throw ScenarioError("\(trial.variant): \(objection)", at: place)
     }
 
+    /// The default of `--duration`, if the faults need more than the usual one.
+    var windowForFaults: UInt64? {
+        let faults = matrix.faults.map(\.value)
+        if faults.first?.cue != nil { return FaultCue.usualWindowNanoseconds }
+        // Real servers take seconds to lose power, and to recover.
+        guard hasOtherSystems, faults.contains(where: \.cutsPower) else { return nil }
+        return faults.map { min($0.afterNanoseconds, .seconds(3_600)) + .seconds(10) }.max()
+    }
+
+    private var hasOtherSystems: Bool {
+        matrix.systems.contains { (try? catalogue.entry(named: $0.value.system))?.cluster == nil }
+    }
+
     /// Whether a node of ours on sockets can start again after a fault that takes its data.
     private func canTakeData(by fault: Fault, in trial: PlannedTrial, _ system: ResolvedSystem) -> Bool {
         guard trial.durability == .synced, trial.isolation == .processes, catalogue.job == nil else { return false }
@@ -114,8 +127,7 @@ extension MatrixExpansion {
             return "; write 'power-off \(node) torn', or \(listing)"
         }
         if let objection = objection(toSimulating: trial, one, system.entry) { return ", and \(objection); \(listing)" }
-        let hasOthers = matrix.systems.contains { (try? catalogue.entry(named: $0.value.system))?.cluster == nil }
-        return hasOthers
+        return hasOtherSystems
             ? " into \(trial.variant); run that apart from the real systems, with --runtime simulator"
             : "; add --runtime simulator, or \(listing)"
     }

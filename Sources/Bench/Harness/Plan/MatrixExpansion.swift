@@ -161,9 +161,7 @@ struct MatrixExpansion {
         entry.client?.loadDefaults.apply(to: &trial.workload, unlessGivenIn: one)
         if one.inFlight.isEmpty, let depth = entry.client?.loadDefaults.inFlight { trial.inFlight = depth }
         trial.workload.seed = trial.seed
-        if !one.has(.duration), matrix.faults.first?.value.cue != nil {
-            trial.windowNanoseconds = FaultCue.usualWindowNanoseconds
-        }
+        if !one.has(.duration), let window = windowForFaults { trial.windowNanoseconds = window }
         if subject.hasThreads, one.clients.isEmpty { trial.clients = TrialDefaults.threads }
         // Each client may need a process of its own, so that a fault can strike it.
         let strikesHolder = matrix.faults.contains { $0.value.text.split(separator: " ").dropFirst().first == "holder" }

@@ -105,6 +105,9 @@ extension TimedFault {
     /// The repeated fault that this one stems from, without its times: `kill all`.
     package var repeatedText: String? { origin.flatMap { try? Repetition(parsing: $0) }?.text }
 
+    /// Whether it is a `power-off`, also of several nodes or for some time.
+    package var cutsPower: Bool { (try? FaultPhrase(text))?.verb == "power-off" }
+
     /// Whether the fault begins an occurrence of a repeated one.
     package var isOccurrence: Bool { repeatedText.map { (try? FaultPhrase($0))?.firstText ?? $0 } == text }
 }
