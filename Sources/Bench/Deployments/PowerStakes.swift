@@ -15,11 +15,13 @@ package struct PowerStakes {
 
 /// A load that can make one write at a time, before all nodes lose power.
 package protocol BlackoutLoad {
-    /// Makes the users wait, and returns how many writes are needed and how many are possible. If nil, the users go on.
-    func holdUsers() -> ClosedRange<Int>?
+    /// Makes the users wait, and returns the writes that can follow. If nil, the users go on.
+    func holdUsers() -> BlackoutWrites?
 
     /// Begins the next write. If the last one is still under way, another client makes it.
-    func write()
+    ///
+    /// - Returns: the position of its kind.
+    func write() -> Int
 
     /// Nil if the load is lost.
     var step: BlackoutStep? { get }

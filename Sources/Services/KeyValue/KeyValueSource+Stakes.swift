@@ -14,18 +14,18 @@ extension KeyValueSource: WriteStakingSource {
         let name = { KeyValueNaming.key($0, place, prefix: options.prefixBytes) }
         let (key, counter, list) = (name(.register), name(.counter), name(.list))
         let values = (1...5).map { LoadValues(options, users: 0).sample($0 * firstSample + number) }
-        let writes: [(needs: [String], key: Bytes, command: KeyValueCommand)] = [
-            (["put"], key, .put(key: key, value: values[0])),
-            (["put"], key, .put(key: key, value: values[1])),
-            (["cas"], key, .compareAndSet(key: key, expected: values[1], value: values[2])),
-            (["delete"], key, .delete(key: key)),
+        let writes: [(kind: String, needs: [String], key: Bytes, command: KeyValueCommand)] = [
+            ("a put of a new key", ["put"], key, .put(key: key, value: values[0])),
+            ("a put of an old key", ["put"], key, .put(key: key, value: values[1])),
+            ("a cas", ["cas"], key, .compareAndSet(key: key, expected: values[1], value: values[2])),
+            ("a delete", ["delete"], key, .delete(key: key)),
             // Without deletes, a system file needn't be able to create a key by a cas.
-            (["cas", "delete"], key, .compareAndSet(key: key, expected: nil, value: values[3])),
-            (["increment"], counter, .increment(key: counter, by: 1)),
-            (["append"], list, .append(key: list, value: values[4])),
+            ("a cas of a new key", ["cas", "delete"], key, .compareAndSet(key: key, expected: nil, value: values[3])),
+            ("an increment", ["increment"], counter, .increment(key: counter, by: 1)),
+            ("an append", ["append"], list, .append(key: list, value: values[4])),
         ]
         return writes.filter { $0.needs.allSatisfy(kinds.contains) }.map {
-            ($0.command, .get(key: $0.key), .delete(key: $0.key), "echo DEL \($0.key.text)")
+            ($0.command, .get(key: $0.key), .delete(key: $0.key), "echo DEL \($0.key.text)", $0.kind)
         }
     }
 }
@@ -33,7 +33,7 @@ extension KeyValueSource: WriteStakingSource {
 extension LeanSource: WriteStakingSource {
     package static func stakedWrites(_ number: Int, options: WorkloadOptions) -> [StakedWrite] {
         KeyValueSource.stakedWrites(number, options: options).map {
-            (LeanCommand($0.write), LeanCommand($0.read), LeanCommand($0.removal), $0.shellCommand)
+            (LeanCommand($0.write), LeanCommand($0.read), LeanCommand($0.removal), $0.shellCommand, $0.kind)
         }
     }
 }

@@ -121,6 +121,36 @@ final class FolderImageTests {
         #expect(unsynced(ledger, 35) == [31])
     }
 
+    @Test("a sync counts for a request only if its file was written to after that request")
+    func changes() throws {
+        let names = ["sound", "early", "both", "idle", "kept"]
+        for name in names { try write("old", to: name) }
+        let first = try FolderImage(of: folder, keeping: [id("kept")])
+        for name in ["early", "idle"] { try write("odd", to: name) }
+        let mark = first.mark()
+        mark.listing.awaitNextTick()
+        for name in ["sound", "both", "kept"] { try write("new", to: name) }
+        let image = try first.advanced(by: SyncedData(files: Set(["sound", "early", "both"].map(id))))
+        image.listing.awaitNextTick()
+        for name in ["early", "both"] { try write("end", to: name) }
+        let changes = image.changes(since: mark, mapped: [])
+        #expect(changes.synced == ["/sound", "/both", "/kept"])
+        #expect(changes.left == ["/early", "/both"])
+        #expect(changes.unsynced == ["/early": 1, "/both": 1, "/idle": 0])
+    }
+
+    @Test("a rename after the last sync is an unsynced change")
+    func unsyncedName() throws {
+        try write("old", to: "state")
+        let first = try FolderImage(of: folder, keeping: [])
+        let mark = first.mark()
+        try write("new", to: "draft")
+        let image = try first.advanced(by: SyncedData(files: [id("draft")]))
+        rename(folder + "/draft", folder + "/state")
+        #expect(image.changes(since: mark, mapped: []).left == [""])
+        #expect(try image.advanced(by: SyncedData()).changes(since: mark, mapped: []).left == [])
+    }
+
     @Test("a file that was truncated isn't torn")
     func truncated() throws {
         try write(String(repeating: "o", count: 4_000), to: "log")

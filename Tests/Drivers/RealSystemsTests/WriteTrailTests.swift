@@ -1,45 +1,136 @@
+import LoadGeneration
 import Testing
 
 @testable import RealSystems
 
 @Suite("The last write before a loss of power")
 struct WriteTrailTests {
-    /// The number of that write, from 1.
-    private func last(
-        lacksSync: (Int) -> Bool = { _ in false }, leavesChanges: (Int) -> Bool = { _ in false }, timeOfEach: Double = 0
-    ) -> Int? {
-        var trail = WriteTrail(8...200)
-        return (1...1_000).first { number in
-            let write = WriteTrail.Write(hasSync: !lacksSync(number), isDoubtful: leavesChanges(number))
-            return !trail.goesOn(after: write, timeShare: Double(number) * timeOfEach)
+    private struct Request {
+        /// From 1.
+        let number: Int
+        let kind: Int
+        let order: [Int]
+
+        /// These members sync some files, and then change others. `/trace` is never synced.
+        func sync(_ files: Set<String> = ["/log"], on members: some Sequence<Int> = [0], leaving left: Set<String> = [])
+            -> [Int: FolderImage.Changes]
+        {
+            let unsynced = Dictionary(uniqueKeysWithValues: left.map { ($0, $0 == "/trace" ? 0 : number) })
+            let changes = FolderImage.Changes(synced: files, left: left, unsynced: unsynced)
+            return Dictionary(uniqueKeysWithValues: members.map { ($0, changes) })
         }
     }
 
-    @Test("it is the first one without a sync", arguments: [1, 10, 150])
+    private static let writes = BlackoutWrites(kinds: ["a put", "a cas", "a delete"])
+    /// The time of each write, as a share of the usual time for all.
+    private static let paces = [0.02, 0.1, 0.6]
+
+    private func lose(
+        members: Int = 1, pace: Double = 0.02, seed: UInt64 = 0, after earlier: SyncEvidence = SyncEvidence(),
+        _ store: (Request) -> [Int: FolderImage.Changes]
+    ) -> (last: Request, evidence: SyncEvidence) {
+        var trail = WriteTrail(Self.writes, members: members, after: earlier, seed: seed)
+        while true {
+            let kind = trail.count % 3
+            let rotation = trail.rotation(for: kind)
+            let order = (0..<members).map { ($0 + (rotation ?? 0)) % members }
+            let request = Request(number: trail.count + 1, kind: kind, order: order)
+            let write = FollowedWrite(kind: kind, rotation: rotation, store(request))
+            if trail.goesOn(after: write, timeShare: Double(request.number) * pace) { continue }
+            var evidence = earlier
+            evidence.add(trail)
+            return (request, evidence)
+        }
+    }
+
+    @Test("it is the first one without a sync", arguments: [1, 10, 110])
     func unsynced(period: Int) {
-        #expect(last(lacksSync: { $0 % period == 0 }) == period)
+        #expect(lose(pace: 0) { $0.sync($0.number % period == 0 ? [] : ["/log"]) }.last.number == period)
     }
 
-    @Test("changes after a sync end only the second half, and only if they are unusual")
-    func changes() {
-        #expect(last(leavesChanges: { $0 % 10 == 0 }) == 110)
-        #expect(last(leavesChanges: { $0 % 10 == 0 }, timeOfEach: 1 / 32) == 20)
-        #expect(last(leavesChanges: { _ in true }) == 200)
-        #expect(last(leavesChanges: { $0 % 9 == 2 }, timeOfEach: 1 / 8) == 11)
+    @Test("a write without a sync is no evidence for the other kinds")
+    func earlyEnd() {
+        #expect(lose { $0.sync([]) }.evidence.gap?.hasPrefix("a put was answered without a sync") == true)
     }
 
-    @Test("it tells something after one turn of each kind, or after a write without a sync", arguments: [false, true])
-    func telling(hasSync: Bool) {
-        var trail = WriteTrail(8...200)
-        let states = (1...4).map { _ in
-            _ = trail.goesOn(after: WriteTrail.Write(hasSync: hasSync, isDoubtful: false), timeShare: 0)
-            return trail.isTelling
+    @Test("sound stores and clusters pass with one loss", arguments: paces)
+    func sound(pace: Double) {
+        #expect(lose(pace: pace) { $0.sync(leaving: ["/trace"]) }.evidence.gap == nil)
+        #expect(lose(pace: pace) { $0.sync($0.kind == 0 ? ["/log", "/index"] : ["/log"]) }.evidence.gap == nil)
+        #expect(lose(pace: pace) { $0.sync(leaving: $0.number == 2 ? ["/table"] : []) }.evidence.gap == nil)
+        #expect(lose(pace: pace) { $0.sync(["/log-\($0.number / 3)"]) }.evidence.gap == nil)
+        #expect(lose(members: 3, pace: pace) { $0.sync(on: $0.order.prefix(2)) }.evidence.gap == nil)
+        #expect(lose(members: 3, pace: pace) { $0.sync() }.evidence.gap == nil)
+    }
+
+    @Test("if all look alike, its kind changes with the seed and with each loss")
+    func alike() {
+        #expect((0..<3).map { seed in lose(seed: seed) { $0.sync() }.last.kind } == [0, 1, 2])
+        #expect(lose(after: lose { $0.sync() }.evidence) { $0.sync() }.last.kind == 1)
+    }
+
+    @Test("it is of the kind that the leader doesn't sync", arguments: paces, 0..<3)
+    func leader(pace: Double, kind: Int) {
+        #expect(lose(members: 3, pace: pace) { $0.sync(on: $0.kind == kind ? [1, 2] : [0, 1]) }.last.kind == kind)
+    }
+
+    @Test("it has the one kind and order of nodes that show an early answer", arguments: paces, 0..<9)
+    func order(pace: Double, choice: Int) {
+        let isEarly = { (request: Request) in request.kind == choice / 3 && request.order[0] == choice % 3 }
+        #expect(isEarly(lose(members: 3, pace: pace) { $0.sync(on: $0.order.prefix(isEarly($0) ? 1 : 2)) }.last))
+    }
+
+    @Test("a harmless change after each sync doesn't hide one in the log", arguments: paces, 0..<3)
+    func harmless(pace: Double, kind: Int) {
+        let loss = lose(pace: pace) { $0.sync(leaving: $0.kind == kind ? ["/trace", "/log"] : ["/trace"]) }
+        #expect(loss.last.kind == kind)
+    }
+
+    @Test("it is a rare one that leaves changes in the log", arguments: [4, 7, 10, 19])
+    func rare(period: Int) {
+        #expect(lose { $0.sync(leaving: $0.number % period == 0 ? ["/log"] : []) }.last.number % period == 0)
+    }
+
+    @Test("each kind that leaves changes in the log needs a loss of its own", arguments: [0.02, 0.1, 0.4])
+    func severalLosses(pace: Double) {
+        var evidence = SyncEvidence()
+        var kinds: Set<Int> = []
+        for advice in ["add 2 more", "add another", nil] {
+            let loss = lose(pace: pace, after: evidence) { $0.sync(leaving: ["/log"]) }
+            evidence = loss.evidence
+            kinds.insert(loss.last.kind)
+            #expect(advice.map { evidence.gap?.contains($0) == true } ?? (evidence.gap == nil))
         }
-        #expect(states == [!hasSync, !hasSync, !hasSync, true])
+        #expect(kinds.count == 3)
     }
 
-    @Test("a slow store gets more time for the writes that are needed")
-    func bounds() {
-        #expect([0, 1 / 32, 1 / 4, 1, 5].map { last(timeOfEach: $0) } == [200, 32, 8, 4, 2])
+    @Test("a doubt that doesn't come again prevents a pass")
+    func once() {
+        let loss = lose(members: 3) { $0.sync(on: $0.order.prefix($0.number == 2 ? 1 : 2)) }
+        #expect(loss.evidence.gap?.contains("before most nodes") == true)
+    }
+
+    @Test("a change that met an answer by chance is forgotten if the next loss doesn't see it")
+    func chance() {
+        let first = lose { $0.sync(leaving: $0.number == 2 ? ["/log"] : []) }.evidence
+        #expect(first.gap?.hasPrefix("a cas was answered with unsynced changes in $DATA/log") == true)
+        #expect(lose(after: first) { $0.sync() }.evidence.gap == nil)
+    }
+
+    @Test("a node between two syncs is only behind if a majority has finished")
+    func behind() {
+        let request = Request(number: 1, kind: 0, order: [])
+        let changes = request.sync(on: [0, 1]).merging(request.sync(on: [2], leaving: ["/log"])) { $1 }
+        let write = FollowedWrite(kind: 0, rotation: 0, changes, waiting: [2])
+        #expect(write.left.isEmpty && write.syncedMembers == 2)
+        #expect(FollowedWrite(kind: 0, rotation: 0, changes).left.count == 1)
+        #expect(FollowedWrite(kind: 0, rotation: 0, changes.filter { $0.key > 0 }, waiting: [2]).left.count == 1)
+    }
+
+    @Test("a cluster that is too slow for the survey doesn't pass")
+    func tooSlow() {
+        let loss = lose(members: 3, pace: 2) { $0.sync(on: $0.order) }
+        #expect(loss.last.number == 5)
+        #expect(loss.evidence.gap?.hasPrefix("too few writes") == true)
     }
 }

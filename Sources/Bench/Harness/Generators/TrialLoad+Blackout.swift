@@ -5,21 +5,28 @@ import Measurement
 import ProtocolKit
 
 extension TrialLoad: BlackoutLoad {
-    private static let drainNanoseconds = UInt64.milliseconds(250)
+    /// How long the next operation of the load may take to end, and how long all may take. Some wait at a paused node.
+    private static let drainNanoseconds = (next: UInt64.milliseconds(250), all: UInt64.seconds(3))
 
-    func holdUsers() -> ClosedRange<Int>? {
+    func holdUsers() -> BlackoutWrites? {
         ask(.beginBlackout)
-        let end = MonotonicClock.now() + Self.drainNanoseconds
+        let limit = MonotonicClock.now() + Self.drainNanoseconds.all
+        var end = MonotonicClock.now() + Self.drainNanoseconds.next
         var status = status()
-        while status.blackoutWrites != nil, status.isDrainingUsers, MonotonicClock.now() < end {
+        while status.blackoutWrites != nil, status.drainingUsers > 0, MonotonicClock.now() < min(end, limit) {
             Pause.milliseconds(1)
+            let earlier = status.drainingUsers
             status = self.status()
+            if status.drainingUsers < earlier { end = MonotonicClock.now() + Self.drainNanoseconds.next }
         }
         if status.blackoutWrites == nil { releaseUsers() }
         return status.blackoutWrites
     }
 
-    func write() { ask(.writeInBlackout, parts: 1) }
+    func write() -> Int {
+        ask(.writeInBlackout, parts: 1)
+        return status().blackoutKind ?? 0
+    }
 
     var step: BlackoutStep? { status().blackoutStep }
 

@@ -11,6 +11,15 @@ package enum BlackoutStep: Sendable, Codable {
     case impossible
 }
 
+/// The writes that a ``Blackout`` can ask for.
+package struct BlackoutWrites: Sendable, Codable {
+    /// The kinds that take turns, as in "a cas".
+    package let kinds: [String]
+    package var most = 200
+
+    package init(kinds: [String]) { self.kinds = kinds }
+}
+
 /// The load while all nodes are about to lose power.
 ///
 /// Any sync makes up for an earlier write that lacked one. So the users wait, and writes go out one at a time. These
@@ -19,6 +28,8 @@ struct Blackout {
     /// The users that wait.
     var held: [LoadMachine.Attempt] = []
     var step: BlackoutStep?
+    /// The position of the latest write's kind in ``BlackoutWrites/kinds``.
+    var kind = 0
     /// Counts the writes, since one that was given up may still end.
     var serial = 0
     /// Whether the users are to make that write, and the one whose operation is under way.
@@ -27,20 +38,18 @@ struct Blackout {
 }
 
 extension LoadSession {
-    private static let writesOfUsers = 8...200
-
-    /// How many writes a blackout needs, and how many it may have; nil if this generator makes none.
-    var blackoutWrites: ClosedRange<Int>? {
+    /// Nil if this generator makes no writes in a blackout.
+    var blackoutWrites: BlackoutWrites? {
         guard blackout != nil, share.generator == 0 else { return nil }
         if let stakes { return stakes.blackoutWrites }
         // A user's hold of a lock is too short to show its loss.
-        return load.recorder.kinds.contains(where: \.isFollowUp) ? nil : Self.writesOfUsers
+        return load.recorder.kinds.contains(where: \.isFollowUp) ? nil : BlackoutWrites(kinds: ["a write"])
     }
 
-    /// Whether operations of the load are still under way, although the users are to wait.
-    var isDrainingUsers: Bool {
-        guard let blackout else { return false }
-        return load.users.count(where: \.isBusy) > blackout.held.count
+    /// The users whose operations are still under way, although they are to wait.
+    var drainingUsers: Int {
+        guard let blackout else { return 0 }
+        return max(0, load.users.count(where: \.isBusy) - blackout.held.count)
     }
 
     package func beginBlackout() {
@@ -53,7 +62,11 @@ extension LoadSession {
             blackout?.serial = serial
             blackout?.step = .underWay
             if let stakes {
-                return stakes.placeOneMore { [unowned self] in if blackout?.serial == serial { blackout?.step = $0 } }
+                let kind = stakes.placeOneMore { [unowned self] step in
+                    if blackout?.serial == serial { blackout?.step = step }
+                }
+                blackout?.kind = kind
+                return
             }
             blackout?.single = nil
             blackout?.wantsUser = true

@@ -46,10 +46,11 @@ package struct LoadStatus: Sendable, Codable {
     package var knowsWrites = true
     /// Whether the next fault should wait for its stake.
     package var isStaking = false
-    /// The next three are for a ``Blackout``.
-    package var isDrainingUsers = false
+    /// The next four are for a ``Blackout``.
+    package var drainingUsers = 0
     package var blackoutStep: BlackoutStep?
-    package var blackoutWrites: ClosedRange<Int>?
+    package var blackoutKind: Int?
+    package var blackoutWrites: BlackoutWrites?
     /// See ``Stakes/heldAcross``.
     package var heldAcross: Set<Int>?
     package var divergence: String?
@@ -77,8 +78,9 @@ package struct LoadStatus: Sendable, Codable {
         malformedAnswers += other.malformedAnswers
         knowsWrites = knowsWrites && other.knowsWrites
         isStaking = isStaking || other.isStaking
-        isDrainingUsers = isDrainingUsers || other.isDrainingUsers
+        drainingUsers += other.drainingUsers
         blackoutStep = blackoutStep ?? other.blackoutStep
+        blackoutKind = blackoutKind ?? other.blackoutKind
         blackoutWrites = blackoutWrites ?? other.blackoutWrites
         isServing = isServing || other.isServing
         heldAcross = heldAcross ?? other.heldAcross
@@ -148,8 +150,8 @@ extension LoadSession {
             hasFinalReads: hasFinalReads, lacksRewrites: lacksRewrites,
             malformedAnswers: malformedAnswers + unreadAnswers,
             knowsWrites: service.knowsWrites,
-            isStaking: stakes?.isPlacing(at: MonotonicClock.now()) == true, isDrainingUsers: isDrainingUsers,
-            blackoutStep: blackout?.step, blackoutWrites: blackoutWrites,
+            isStaking: stakes?.isPlacing(at: MonotonicClock.now()) == true, drainingUsers: drainingUsers,
+            blackoutStep: blackout?.step, blackoutKind: blackout?.kind, blackoutWrites: blackoutWrites,
             heldAcross: stakes?.heldAcross, divergence: divergence, overtime: recorder.overtime ?? [:],
             isServing: recorder.availability?.isServing == true,
             plansSecondTries: phase == .rest && sendsSecondTries && service.doubtingJudge != nil,

@@ -56,10 +56,15 @@ final class StakedLocks: Stakes {
         lock.take(at: now, until: deadline)
     }
 
-    var blackoutWrites: ClosedRange<Int>? { 4...200 }
+    var blackoutWrites: BlackoutWrites? { BlackoutWrites(kinds: ["a grant"]) }
+
+    func placeOneMore(then done: @escaping (BlackoutStep) -> Void) -> Int {
+        takeOrWithdraw(then: done)
+        return 0
+    }
 
     /// Only a few locks can be staked at a time, so earlier ones of a blackout are released.
-    func placeOneMore(then done: @escaping (BlackoutStep) -> Void) {
+    private func takeOrWithdraw(then done: @escaping (BlackoutStep) -> Void) {
         if ofBlackout.last?.isWanted == true { clientOfBlackout += 1 }
         // With a fixed order, a sync that is skipped at a fixed period might always be that of a release.
         if ofBlackout.count > withdrawals % 3 || (freeSlot == nil && !ofBlackout.isEmpty) {

@@ -7,7 +7,7 @@ import Records
 /// An eventually consistent store also gets a write through each node during a fault. Some replica misses it, and has
 /// to catch up. The load would hide a replica that doesn't, by overwriting its own keys.
 final class StakedWrites<Operation>: Stakes {
-    typealias Stake = (write: Operation, read: Operation, removal: Operation, shellCommand: String)
+    typealias Stake = (write: Operation, read: Operation, removal: Operation, shellCommand: String, kind: String)
     /// Sends an operation with the client that a script's operation at this place has.
     typealias Send = (Operation, _ place: Int, _ then: @escaping (_ isAnswered: Bool) -> Void) -> Void
 
@@ -18,8 +18,8 @@ final class StakedWrites<Operation>: Stakes {
     }
 
     private static var most: Int { 256 }
-    /// The further writes of one ``Blackout``, and of all. The sources have values for 1,000 writes.
-    private static var mostOfBlackouts: (each: Int, all: Int) { (200, 700) }
+    /// The further series of all blackouts. The sources have values for 1,000 series.
+    private static var mostOfBlackouts: Int { 700 }
     private static var mostFailures: Int { 16 }
     /// The time in which a fault takes effect.
     private static var strikeNanoseconds: UInt64 { .milliseconds(50) }
@@ -28,9 +28,11 @@ final class StakedWrites<Operation>: Stakes {
     private(set) var placed: [Stake]
     /// Gives a write of each kind. The first is that of a new key.
     private let series: (_ number: Int) -> [Stake]
-    /// The rest of the series that is being placed.
-    private var rest: ArraySlice<Stake> = []
-    private var placedInBlackouts = 0
+    private var seriesCount = 1
+    private var seriesOfBlackouts = 0
+    /// The rest of each series that a ``Blackout`` has begun, the newest first: for this turn, and for the next.
+    private var due: [ArraySlice<Stake>] = []
+    private var later: [ArraySlice<Stake>] = []
     /// The failed writes of the present blackout.
     private var failures = 0
     /// The number of its latest write, unless that has been answered.
@@ -55,18 +57,22 @@ final class StakedWrites<Operation>: Stakes {
         waitNanoseconds = .milliseconds(20) + 4 * plan.paceOfSurroundings.nanoseconds
     }
 
-    private var hasRoom: Bool { placed.count - placedInBlackouts < Self.most }
+    private var hasRoom: Bool { seriesCount - seriesOfBlackouts < Self.most }
 
-    private func stake(_ number: Int) -> Stake? { series(number).first }
+    private func nextSeries() -> [Stake] {
+        seriesCount += 1
+        return series(seriesCount - 1)
+    }
 
     func place(before fault: Int, at now: UInt64) {
         isThreatened = true
         // A later write of the series would hide the loss of an earlier one.
-        rest = []
+        due = []
+        later = []
         failures = 0
         unanswered = nil
         // Faults that strike together share a write.
-        guard now > latest + 5 * waitNanoseconds, hasRoom, let next = stake(placed.count) else {
+        guard now > latest + 5 * waitNanoseconds, hasRoom, let next = nextSeries().first else {
             return
         }
         placed.append(next)
@@ -76,33 +82,41 @@ final class StakedWrites<Operation>: Stakes {
         send(next.write, placed.count - 1) { [self] _ in if latest == now { deadline = 0 } }
     }
 
-    /// Each kind of write gets two turns. The first two blackouts may have more, which leaves enough for later ones.
-    var blackoutWrites: ClosedRange<Int>? {
-        let (each, all) = Self.mostOfBlackouts
-        let fewest = 2 * series(placed.count).count
-        guard fewest > 0, placedInBlackouts + fewest <= all else { return nil }
-        return fewest...(placedInBlackouts <= each ? each : fewest)
+    /// Later blackouts get fewer writes, so that the series last for many.
+    var blackoutWrites: BlackoutWrites? {
+        var writes = BlackoutWrites(kinds: series(seriesCount).map { $0.kind })
+        let fewTurns = 16
+        guard !writes.kinds.isEmpty, seriesOfBlackouts + 2 * fewTurns <= Self.mostOfBlackouts else { return nil }
+        if 2 * seriesOfBlackouts > Self.mostOfBlackouts { writes.most = fewTurns * writes.kinds.count }
+        return writes
     }
 
-    func placeOneMore(then done: @escaping (BlackoutStep) -> Void) {
-        if unanswered != nil {
-            // The later writes of its series might change nothing.
-            rest = []
-            failures += 1
+    /// Each turn begins a series, and takes the older ones a step further. So the latest write of each kind is always
+    /// the last one of its key, and no other write hides its loss.
+    func placeOneMore(then done: @escaping (BlackoutStep) -> Void) -> Int {
+        if unanswered != nil { failures += 1 }
+        if due.isEmpty, seriesOfBlackouts < Self.mostOfBlackouts {
+            due = [nextSeries()[...]] + later
+            later = []
+            seriesOfBlackouts += 1
         }
-        if rest.isEmpty { rest = series(placed.count)[...] }
-        guard !isSettled, failures < Self.mostFailures, placedInBlackouts < Self.mostOfBlackouts.all,
-            let next = rest.popFirst()
-        else { return done(.impossible) }
+        guard !isSettled, failures < Self.mostFailures, let rest = due.first, let next = rest.first else {
+            done(.impossible)
+            return 0
+        }
+        due.removeFirst()
         placed.append(next)
-        placedInBlackouts += 1
         let number = placed.count
         unanswered = number
         // A client that gets answers makes the next write too.
         send(next.write, failures) { [self] isAnswered in
-            if isAnswered, unanswered == number { unanswered = nil }
-            done(isAnswered ? .written : .prepared)
+            // After a failure, the later writes of the series might change nothing.
+            guard isAnswered, unanswered == number else { return done(.prepared) }
+            unanswered = nil
+            if rest.count > 1 { later.append(rest.dropFirst()) }
+            done(.written)
         }
+        return rest.startIndex
     }
 
     func isPlacing(at now: UInt64) -> Bool { now < deadline }
@@ -116,7 +130,7 @@ final class StakedWrites<Operation>: Stakes {
     /// Neighbouring clients send these writes, and use neighbouring nodes.
     private func write(count: Int) {
         for _ in 0..<count {
-            guard !isSettled, hasRoom, let next = stake(placed.count) else { return }
+            guard !isSettled, hasRoom, let next = nextSeries().first else { return }
             placed.append(next)
             send(next.write, placed.count - 1) { _ in }
         }

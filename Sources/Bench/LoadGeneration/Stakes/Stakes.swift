@@ -3,11 +3,13 @@ protocol Stakes: AnyObject {
     /// Prepares for a fault, by its position in the plan.
     func place(before fault: Int, at now: UInt64)
 
-    /// How many calls of ``placeOneMore(then:)`` a ``Blackout`` needs, and how many it may have; nil if none.
-    var blackoutWrites: ClosedRange<Int>? { get }
+    /// What ``placeOneMore(then:)`` can stake in the next ``Blackout``; nil if nothing.
+    var blackoutWrites: BlackoutWrites? { get }
 
     /// Stakes something more at once, or makes room for that, and calls back when those requests have ended.
-    func placeOneMore(then done: @escaping (BlackoutStep) -> Void)
+    ///
+    /// - Returns: the position of its kind in ``blackoutWrites``.
+    func placeOneMore(then done: @escaping (BlackoutStep) -> Void) -> Int
 
     /// Whether that fault should wait.
     func isPlacing(at now: UInt64) -> Bool

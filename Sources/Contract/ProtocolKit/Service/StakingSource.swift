@@ -3,8 +3,8 @@
 
 /// The source of a store's load that can name writes beside that load.
 package protocol WriteStakingSource: OperationSource {
-    /// A write beside the load, the read of its key, and the deletion of that.
-    typealias StakedWrite = (write: Operation, read: Operation, removal: Operation, shellCommand: String)
+    /// A write beside the load, the read of its key, and the deletion of that. The kind is for people, as in "a cas".
+    typealias StakedWrite = (write: Operation, read: Operation, removal: Operation, shellCommand: String, kind: String)
 
     /// The write of a new key, and then a write of each other kind that the load has, to be sent one after the other.
     /// Each number has keys of its own. Empty if the load has no such writes.

@@ -24,20 +24,27 @@ struct FolderImage: Sendable {
         var nanoseconds = UInt64.seconds(10)
     }
 
-    private static let sectorBytes = 512
+    /// The state of a file when the image last took data from it.
+    struct Version {
+        let generation: Int
+        let stamp: FolderListing.Stamp
+    }
 
-    private let folder: String
+    static let sectorBytes = 512
+
+    let folder: String
     private let bounds: Bounds
     /// The files that the image shares with the folder, so that their later writes stay.
     let kept: Set<FileID>
-    private var keptPaths: [String] = []
-    private var generation = 0
-    private var copy: String { "\(folder).image\(generation)" }
+    /// The folder at the time of the latest sync.
+    private(set) var listing = FolderListing()
+    private(set) var generation = 0
+    var copy: String { "\(folder).image\(generation)" }
     /// When all data was last taken for durable, in nanoseconds since 1970.
     private var wholeTime = SyncLedger.now
     /// The files of the copy, with their paths within it. A new file may get the ID of an old one, but not its birth.
-    private var copied: [FileID: (path: String, birth: Int)] = [:]
-    private var everSynced = SyncedData()
+    private(set) var copied: [FileID: (path: String, birth: Int, version: Version?)] = [:]
+    private(set) var everSynced = SyncedData()
     /// The latest change of each folder at the time of the copy.
     private var folderTimes: [String: Int] = [:]
     private var entries = 0
@@ -62,31 +69,10 @@ struct FolderImage: Sendable {
     /// The image at the member's death. A write to a kept file is a sync, so it may have made names durable.
     func atDeath() throws -> FolderImage { kept.isEmpty ? self : try advanced(by: SyncedData()) }
 
-    /// Whether a file that a sync has covered has been written since.
-    var hasWriteAfterSync: Bool {
-        copied.contains { id, file in
-            // A write to mapped memory may leave the file's time as it is.
-            guard everSynced.parts[id] == nil else {
-                return cfiles_copy_changes(folder + file.path, copy + file.path, Self.sectorBytes, 0) > 0
-            }
-            return everSynced.touches(id) && hasChanged(file.path)
-        }
-    }
-
-    /// The sizes and times of the kept files, which change with a write.
-    var stateOfKeptFiles: Set<[Int]> {
-        Set(
-            keptPaths.map { path in
-                var facts = stat()
-                lstat(copy + path, &facts)
-                return [facts.st_size, facts.st_mtim.tv_sec, facts.st_mtim.tv_nsec]
-            })
-    }
-
     /// Where a file of the image gets its data.
     private enum Content {
         case present
-        case earlier(path: String)
+        case earlier(path: String, Version?)
         case empty
         /// Some bytes from the present file, and the others from an earlier copy if there is one.
         case parts(Set<Range<Int>>, over: String?)
@@ -104,7 +90,7 @@ struct FolderImage: Sendable {
             if synced.isAll || synced.files.contains(id) { return .present }
             if let known = copied[id], known.birth == birth {
                 let earlier = copy + known.path
-                return synced.parts[id].map { .parts($0, over: earlier) } ?? .earlier(path: earlier)
+                return synced.parts[id].map { .parts($0, over: earlier) } ?? .earlier(path: earlier, known.version)
             }
             // A file may be synced before it has a name in the folder.
             if birth <= wholeTime || everSynced.files.contains(id) || everSynced.parts[id] != nil { return .present }
@@ -116,7 +102,7 @@ struct FolderImage: Sendable {
 
     private mutating func build(_ content: (FileID, _ birth: Int) -> Content) throws {
         copied = [:]
-        keptPaths = []
+        listing = FolderListing()
         entries = 0
         bytes = 0
         do {
@@ -133,6 +119,7 @@ struct FolderImage: Sendable {
         var facts = stat()
         try require(lstat(source, &facts), path)
         try admit(path, facts, patience)
+        listing.add(path, facts)
         switch facts.st_mode & S_IFMT {
         case S_IFDIR:
             folderTimes[path] = facts.st_mtim.tv_nsec
@@ -142,18 +129,21 @@ struct FolderImage: Sendable {
         case S_IFREG where !kept.contains(FileID(facts)):
             if let first = copied[FileID(facts)] { return try require(link(copy + first.path, target), path) }
             let birth = cfiles_birth(source)
-            copied[FileID(facts)] = (path, birth)
+            copied[FileID(facts)] = (path, birth, Version(generation: generation, stamp: .init(facts)))
             switch content(FileID(facts), birth) {
             case .present: try require(cfiles_copy_data(source, target), path)
             case .parts(let ranges, let earlier):
                 try require(earlier.map { link($0, target) } ?? mknod(target, S_IFREG | 0o600, 0), path)
                 try copyParts(ranges, of: path)
-            case .earlier(let earlier): return try require(link(earlier, target), path)
-            case .empty: try require(mknod(target, S_IFREG | 0o600, 0), path)
+            case .earlier(let earlier, let version):
+                copied[FileID(facts)]?.version = version
+                return try require(link(earlier, target), path)
+            case .empty:
+                copied[FileID(facts)]?.version = nil
+                try require(mknod(target, S_IFREG | 0o600, 0), path)
             }
         default:
             guard !path.isEmpty else { throw DeploymentError("power-off needs $DATA to stay a folder") }
-            if kept.contains(FileID(facts)) { keptPaths.append(path) }
             return try require(link(source, target), path)
         }
         try require(cfiles_copy_attributes(source, target), path)

@@ -69,10 +69,10 @@ extension ManagedCluster {
     func awaitStandstill(of member: Int) throws -> [pid_t] {
         for _ in 0..<20 {
             let patience = Patience(nanoseconds: .milliseconds(500))
-            let processes = members.processes()[member]
+            let processes = members.processes(of: member)
             repeat {
                 if stopThreads(of: processes, member: member) {
-                    guard members.processes()[member] == processes else { break }
+                    guard members.processes(of: member) == processes else { break }
                     return processes
                 }
                 Pause.milliseconds(1)
@@ -109,7 +109,9 @@ extension ManagedCluster {
             withholding.synced != SyncedData() || !withholding.writes.isEmpty || withholding.image?.isOutdated == true
             || changed.contains { $0.hasPrefix(withholding.folder + "/") }
         let mixed = open.mixed.first { changed.contains($0) }
+        let late = state.evidence.unsyncedKind == nil ? nil : open.withDSync.first { changed.contains($0) }
         power.state.update {
+            if let late { $0.lateFile = Printable.line(late.replacing(withholding.folder, with: "$DATA")) }
             if usesFolder { $0.hasMetWrites = true }
             if let mixed { $0.mixedFile = Printable.line(mixed.replacing(withholding.folder, with: "$DATA")) }
         }

@@ -20,7 +20,7 @@ extension ManagedCluster {
         }
         defer { load.releaseUsers() }
         let files = try takeImages(of: struck, power)
-        try follow(writes, of: load, at: struck, power)
+        try follow(writes, of: load, at: struck, mapped: files.flatMap(\.mapped), power)
         return files
     }
 
@@ -41,48 +41,53 @@ extension ManagedCluster {
     }
 
     /// Lets the load make one write after the other, and passes the syncs that come before each answer.
-    private func follow(_ writes: ClosedRange<Int>, of load: any BlackoutLoad, at struck: [Int], _ power: PowerSupply)
-        throws
-    {
+    private func follow(
+        _ writes: BlackoutWrites, of load: any BlackoutLoad, at struck: [Int], mapped: [String], _ power: PowerSupply
+    ) throws {
         let start = MonotonicClock.now()
-        var trail = WriteTrail(writes)
-        while true {
-            // A member that has fallen behind would count for the next write.
-            for member in power.waitingMembers(among: struck) where trail.count > 0 { try passSyncs(of: member, power) }
-            let first = trail.count % struck.count
-            guard let write = try followWrite(of: load, at: Array(struck[first...] + struck[..<first]), power) else {
+        var trail = WriteTrail(writes, members: struck.count, after: power.state.value.evidence, seed: power.seed)
+        var answerTimes: [UInt64] = []
+        var patience = Patience(nanoseconds: 30 * power.stepNanoseconds, isCancelled: isCancelled)
+        while !patience.isOver {
+            let marks = try markFolders(of: struck, power)
+            let kind = load.write()
+            let rotation = trail.rotation(for: kind)
+            let first = rotation ?? 0
+            var turns = SyncTurns(
+                order: Array(struck[first...] + struck[..<first]), stepNanoseconds: power.stepNanoseconds,
+                answerNanoseconds: answerTimes.sorted().dropFirst(answerTimes.count / 2).first, at: MonotonicClock.now()
+            )
+            guard let step = try passSyncs(during: load, in: &turns, power, patience), step != .impossible else {
                 break
             }
+            if step == .underWay, power.blocksWrite(among: struck) { break }
+            guard step == .written else { continue }
+            answerTimes.append(MonotonicClock.now() - turns.latest)
+            var changes: [Int: FolderImage.Changes] = [:]
+            for (member, mark) in marks {
+                changes[member] = power.image(of: member)?.changes(since: mark, mapped: mapped)
+            }
+            let write = FollowedWrite(
+                kind: kind, rotation: rotation, changes, waiting: power.waitingMembers(among: struck))
             let timeShare = Double(MonotonicClock.now() - start) / Double(9 * power.stepNanoseconds)
             guard trail.goesOn(after: write, timeShare: timeShare) else { break }
+            patience = Patience(nanoseconds: 30 * power.stepNanoseconds, isCancelled: isCancelled)
         }
         power.note(trail, at: struck)
     }
 
-    /// Nil if no write ends in time.
-    ///
-    /// - Parameter struck: in the order in which their syncs pass.
-    private func followWrite(of load: any BlackoutLoad, at struck: [Int], _ power: PowerSupply) throws -> WriteTrail
-        .Write?
-    {
-        let patience = Patience(nanoseconds: 15 * power.stepNanoseconds, isCancelled: isCancelled)
-        while !patience.isOver {
-            let earlier = power.images(of: struck).map(\.stateOfKeptFiles)
-            var turns = SyncTurns(order: struck, stepNanoseconds: power.stepNanoseconds, at: MonotonicClock.now())
-            load.write()
-            switch try passSyncs(during: load, in: &turns, power, patience) {
-            case nil, .impossible: return nil
-            case .underWay, .prepared: continue
-            case .written:
-                let later = power.images(of: struck).map(\.stateOfKeptFiles)
-                let synced = struck.indices.count { turns.passed.contains(struck[$0]) || later[$0] != earlier[$0] }
-                let waiting = power.waitingMembers(among: struck)
-                let hasChanges = power.images(of: struck.filter { !waiting.contains($0) }).contains(
-                    where: \.hasWriteAfterSync)
-                return WriteTrail.Write(hasSync: synced > 0, isDoubtful: hasChanges || 2 * synced <= struck.count)
-            }
+    /// Lets the members catch up first, or their work on earlier writes would count for the next one.
+    private func markFolders(of struck: [Int], _ power: PowerSupply) throws -> [Int: FolderImage.Mark] {
+        for _ in 0..<4 {
+            let waiting = power.waitingMembers(among: struck)
+            if waiting.isEmpty { break }
+            for member in waiting { try passSyncs(of: member, power) }
+            Pause.milliseconds(2)
         }
-        return nil
+        var marks: [Int: FolderImage.Mark] = [:]
+        for member in struck { marks[member] = power.image(of: member)?.mark() }
+        for mark in marks.values { mark.listing.awaitNextTick() }
+        return marks
     }
 
     /// Returns the write's state when it has ended, or when nothing has happened for long, as at a paused member.
@@ -108,6 +113,7 @@ extension ManagedCluster {
         _ = try awaitStandstill(of: member)
         guard let held = power.state.value.withholdings[member] else { return }
         let image = try held.image?.advanced(by: held.syncs.reduce(SyncedData()) { $0.union($1.data) })
+        image?.listing.awaitNextTick()
         power.state.update {
             $0.withholdings[member]?.image = image
             $0.withholdings[member]?.syncs.removeFirst(held.syncs.count)

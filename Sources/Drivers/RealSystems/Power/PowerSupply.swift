@@ -35,21 +35,22 @@ final class PowerSupply: CallWatcher {
         var hasDeniedRing = false
         /// The longest time from the first image to the members' death.
         var longestNanoseconds: UInt64?
-        /// The writes that went out one at a time; nil unless all members have lost power under such a load.
-        var followedWrites: Int?
-        /// Whether those writes have ever been enough, and whether a call has blocked them that can't pass.
-        var hasTellingTrail = false
+        var evidence = SyncEvidence()
+        /// Whether a call that can't pass has blocked the writes that went out one at a time.
         var hasBlockedWrite = false
         /// Whether any member has written to its folder in such a time.
         var hasMetWrites = false
         /// A file whose unsynced writes couldn't be told from its durable ones.
         var mixedFile: String?
+        /// A file with `O_DSYNC` that was written to after an answer for which nothing had been synced.
+        var lateFile: String?
         var random: SeededGenerator
     }
 
     static let ringNote = "power-off can't follow io_uring, so the nodes were told that the kernel has none"
 
     let state: Guarded<State>
+    let seed: UInt64
     /// The time between two requests that are staked while syncs are withheld.
     let stepNanoseconds: UInt64
     /// A user's command may write to a member's folder, and no filter sees its syncs.
@@ -58,6 +59,7 @@ final class PowerSupply: CallWatcher {
     init(_ plan: PlannedTrial) throws {
         if let reason = CallFilter.obstacle { throw DeploymentError("power-off can't hold syncs back here: \(reason)") }
         state = Guarded(State(random: SeededGenerator(seed: plan.seed)))
+        seed = plan.seed
         stepNanoseconds = .milliseconds(110) + 2 * plan.paceOfSurroundings.nanoseconds
         seesAllSyncs = plan.faults.allSatisfy { $0.command == nil }
     }
@@ -76,18 +78,19 @@ final class PowerSupply: CallWatcher {
         return members.filter { held[$0]?.syncs.isEmpty == false }
     }
 
-    func images(of members: [Int]) -> [FolderImage] {
+    func image(of member: Int) -> FolderImage? { state.value.withholdings[member]?.image }
+
+    /// Whether a member waits in a call that can't pass.
+    func blocksWrite(among members: [Int]) -> Bool {
         let held = state.value.withholdings
-        return members.compactMap { held[$0]?.image }
+        return members.contains { held[$0]?.writes.isEmpty == false }
     }
 
     func note(_ trail: WriteTrail, at members: [Int]) {
+        let isBlocked = blocksWrite(among: members)
         state.update { state in
-            state.followedWrites = (state.followedWrites ?? 0) + trail.count
-            if trail.isTelling { state.hasTellingTrail = true }
-            if members.contains(where: { state.withholdings[$0]?.writes.isEmpty == false }) {
-                state.hasBlockedWrite = true
-            }
+            state.evidence.add(trail)
+            if isBlocked { state.hasBlockedWrite = true }
         }
     }
 
@@ -98,8 +101,9 @@ final class PowerSupply: CallWatcher {
     var notes: [String] {
         guard let time = state.value.longestNanoseconds.map(Quantity.describe(nanoseconds:)) else { return [] }
         let held = "power-off held the nodes' syncs for \(time) before they died, which an outage may include"
-        let followed = state.value.followedWrites.map { "; it tested \($0) \($0 == 1 ? "write" : "writes") one by one" }
-        return [held + (followed ?? "")] + (hasDeniedRing ? [Self.ringNote] : [])
+        let writes = state.value.evidence.writes
+        let followed = writes == 0 ? "" : "; it followed \(writes) \(writes == 1 ? "write" : "writes") one by one"
+        return [held + followed] + (hasDeniedRing ? [Self.ringNote] : [])
     }
 
     /// Why the losses of power so far were no more than kills; nil if they were more.
@@ -108,12 +112,15 @@ final class PowerSupply: CallWatcher {
         if let file = state.mixedFile {
             return "power-off took nothing from \(file), which is open both with O_DSYNC and without"
         }
-        if state.followedWrites != nil, !state.hasTellingTrail {
-            return state.hasBlockedWrite
-                ? "power-off can't follow writes that use io_submit or RWF_DSYNC, or open a file with O_DSYNC each time"
-                : "too few writes were answered just before all nodes lost power, so their syncs weren't tested"
+        if let file = state.lateFile {
+            return
+                "a write was answered before it reached \(file), and power-off takes nothing from a file with O_DSYNC"
         }
-        guard state.longestNanoseconds != nil, !state.hasMetWrites else { return nil }
+        if state.hasBlockedWrite, !state.evidence.isComplete {
+            return
+                "power-off can't follow writes that use io_submit or RWF_DSYNC, or open a file with O_DSYNC each time"
+        }
+        guard state.longestNanoseconds != nil, !state.hasMetWrites else { return state.evidence.gap }
         return "no node wrote to its folder just before it lost power, so its syncs weren't tested"
     }
 

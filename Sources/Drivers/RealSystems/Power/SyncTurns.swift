@@ -2,12 +2,17 @@
 struct SyncTurns {
     let order: [Int]
     private let stepNanoseconds: UInt64
+    /// The time between one member's sync and the next member's.
+    private let gapNanoseconds: UInt64
     /// The members that have had their turn. Their further syncs pass at once.
-    private(set) var passed: Set<Int> = []
-    private var latest: UInt64
+    private var passed: Set<Int> = []
+    /// The time of the latest pass.
+    private(set) var latest: UInt64
     private var hasSeenSync = false
 
-    init(order: [Int], stepNanoseconds: UInt64, at now: UInt64) {
+    /// - Parameter answerNanoseconds: the usual time from a write's last sync to its answer. If nil, no member waits.
+    init(order: [Int], stepNanoseconds: UInt64, answerNanoseconds: UInt64?, at now: UInt64) {
+        gapNanoseconds = answerNanoseconds.map { min(stepNanoseconds / 12 + 2 * $0, 2 * stepNanoseconds) } ?? 0
         self.order = order
         self.stepNanoseconds = stepNanoseconds
         latest = now
@@ -18,7 +23,7 @@ struct SyncTurns {
         guard let first = order.first(where: waiting.contains) else { return nil }
         if !hasSeenSync { (hasSeenSync, latest) = (true, now) }
         if let known = waiting.first(where: passed.contains) { return known }
-        let isDue = now >= latest + stepNanoseconds / 12 || (passed.isEmpty && first == order[0])
+        let isDue = now >= latest + gapNanoseconds || (passed.isEmpty && first == order[0])
         return isDue ? first : nil
     }
 
@@ -27,5 +32,5 @@ struct SyncTurns {
         latest = now
     }
 
-    func isIdle(at now: UInt64) -> Bool { now > latest + 4 * stepNanoseconds }
+    func isIdle(at now: UInt64) -> Bool { now > latest + 10 * stepNanoseconds }
 }

@@ -1,38 +1,180 @@
+import LoadGeneration
+
 /// Chooses the write after which no more syncs pass, among those that go out one at a time before a loss of power.
 ///
-/// The next sync would make up for a write that wasn't durable. So the last write should be one that looks like that.
+/// The next sync would make up for a write that wasn't durable, so only the last write is really tested. The trail first
+/// surveys each kind of write with each order of the members. Then it aims: it ends at a write that looks least durable.
 struct WriteTrail {
-    struct Write {
-        /// Whether a sync has passed between its request and its answer, or a file with `O_DSYNC` has changed.
-        var hasSync: Bool
-        /// Whether it has left changes in a file that is synced at other times, or no majority has synced it.
-        var isDoubtful: Bool
+    private struct Step {
+        let write: FollowedWrite
+        /// The names of the files in which it has left changes.
+        let left: Set<String>
+        /// The doubts that a loss of power right after it would test, except those about skipped files.
+        let exposed: Set<SyncDoubt>
     }
 
-    /// How many writes are needed, and how many are possible.
-    private let bounds: ClosedRange<Int>
-    private(set) var count = 0
-    private var hasCleanWrite = false
-    private var hasDoubtfulWrite = false
-    /// Whether each kind of write has had a turn, or one has lacked a sync.
-    private(set) var isTelling = false
+    /// A higher rank makes a better last write.
+    private struct Rank: Comparable {
+        let doubts: Int
+        /// How often its synced files were synced by any write. A file that all others need counts most.
+        let backing: Int
+        /// The files in which it has left changes, of those that are synced at other times.
+        let leftFiles: Int
 
-    init(_ bounds: ClosedRange<Int>) { self.bounds = bounds }
+        static func < (first: Rank, second: Rank) -> Bool {
+            (first.doubts, -first.backing, first.leftFiles) < (second.doubts, -second.backing, second.leftFiles)
+        }
+    }
 
-    /// Takes a write that has ended, and returns whether another should follow.
+    /// The time after which it ends in any case, as a multiple of the usual time.
+    private static let longest = 10.0
+
+    private let writes: BlackoutWrites
+    private let members: Int
+    private let earlier: SyncEvidence
+    /// The kind that ends it if all look alike. A bug may show in no file.
+    private let favouredKind: Int
+    private var steps: [Step] = []
+    /// The writes since it has begun to aim, and the one that it tries to repeat.
+    private var aimed = 0
+    private var target: FollowedWrite?
+    private var hasEnded = false
+
+    init(_ writes: BlackoutWrites, members: Int, after earlier: SyncEvidence, seed: UInt64) {
+        self.writes = writes
+        self.members = members
+        self.earlier = earlier
+        favouredKind = (Int(seed % UInt64(writes.kinds.count)) + earlier.losses) % writes.kinds.count
+    }
+
+    var count: Int { steps.count }
+
+    /// The position of the member that should sync first in the next write. Nil for the first write, which all members
+    /// sync at once to show how long an answer takes.
+    func rotation(for kind: Int) -> Int? {
+        guard count > 0 else { return nil }
+        if let target, target.kind == kind, target.rotation != nil { return target.rotation }
+        return steps(of: kind).count % members
+    }
+
+    /// Takes a write that was answered, and returns whether another should follow.
     ///
     /// - Parameter timeShare: how much of the usual time for all writes has passed.
-    mutating func goesOn(after write: Write, timeShare: Double) -> Bool {
-        count += 1
-        if !write.hasSync || 2 * count >= bounds.lowerBound { isTelling = true }
-        guard write.hasSync, count < bounds.upperBound else { return false }
-        // A sound store may leave changes that no answer depends on. So only the second half of the writes can end by one.
-        let isLate = 2 * count > bounds.lowerBound && (2 * count > bounds.upperBound || timeShare > 0.5)
-        if write.isDoubtful, hasCleanWrite, isLate { return false }
-        if write.isDoubtful { hasDoubtfulWrite = true } else { hasCleanWrite = true }
-        guard isTelling else { return timeShare < 10 }
-        guard count >= bounds.lowerBound else { return timeShare < 3 }
-        // A doubtful write may come again with the next turn of its kind.
-        return timeShare < (hasDoubtfulWrite && hasCleanWrite ? 2 : 1)
+    mutating func goesOn(after write: FollowedWrite, timeShare: Double) -> Bool {
+        append(write)
+        let isForced = write.synced.isEmpty || count >= writes.most || timeShare >= Self.longest
+        hasEnded = isForced || (isSurveyed && endsByChoice(timeShare: timeShare))
+        return !hasEnded
+    }
+
+    private mutating func append(_ write: FollowedWrite) {
+        var exposed: Set<SyncDoubt> = 2 * write.syncedMembers <= members ? [.minority] : []
+        for (kind, name) in writes.kinds.enumerated() {
+            let latest = kind == write.kind ? write : steps.last { $0.write.kind == kind }?.write
+            for change in write.unsynced.intersection(latest?.left ?? []) {
+                exposed.insert(.unsynced(kind: name, file: change.file.name))
+            }
+        }
+        steps.append(Step(write: write, left: Set(write.left.map(\.file.name)), exposed: exposed))
+    }
+
+    private func steps(of kind: Int) -> [Step] { steps.filter { $0.write.kind == kind } }
+
+    // MARK: The last write
+
+    private mutating func endsByChoice(timeShare: Double) -> Bool {
+        // The first half only looks for a write without a sync.
+        guard 2 * count > writes.most || timeShare > 0.5 else { return false }
+        let turn = writes.kinds.count
+        let open = openDoubts
+        let ranks = ranks(testing: open)
+        let own = ranks[count - 1]
+        let testsAll = own.doubts == open.count
+        // A rare write may not come again.
+        if own == ranks.max() {
+            if ranks.dropLast().suffix(2 * turn).allSatisfy({ $0.doubts < own.doubts }) { return true }
+            if testsAll, ranks.dropLast().suffix(surveyTurns * turn).allSatisfy({ $0 < own }) { return true }
+        }
+        guard timeShare >= 1 || count + 5 * turn >= writes.most else { return false }
+        aimed += 1
+        // A doubt may still be tested, or turn out to have been chance.
+        let waits = !testsAll && (aimed <= 2 * turn || (timeShare < 2 && count + 2 * turn < writes.most))
+        // The best write gets one turn to come again. Then the best of the recent ones will do.
+        let best = best(of: aimed <= turn || waits ? ranks[...] : ranks.suffix(2 * turn))
+        target = steps[best].write
+        return !waits && best == count - 1
+    }
+
+    private func best(of ranks: ArraySlice<Rank>) -> Int {
+        let highest = ranks.max()
+        let places = ranks.indices.filter { ranks[$0] == highest }
+        return places.last { steps[$0].write.kind == favouredKind } ?? places.last ?? count - 1
+    }
+
+    private func ranks(testing open: Set<SyncDoubt>) -> [Rank] {
+        var syncs: [FollowedWrite.File: Int] = [:]
+        for file in steps.flatMap(\.write.synced) { syncs[file, default: 0] += 1 }
+        let syncedNames = Set(syncs.keys.map(\.name))
+        return steps.map { step in
+            Rank(
+                doubts: open.count { tests($0, after: step) },
+                backing: step.write.synced.reduce(0) { $0 + syncs[$1, default: 0] },
+                leftFiles: step.left.count(where: syncedNames.contains))
+        }
+    }
+
+    private func tests(_ doubt: SyncDoubt, after step: Step) -> Bool {
+        if case .skipped(let file) = doubt { return !step.write.synced.contains(file) }
+        return step.exposed.contains(doubt)
+    }
+
+    // MARK: Evidence
+
+    private var surveyTurns: Int { min(max(2, members), 9) }
+
+    private var isSurveyed: Bool { writes.kinds.indices.allSatisfy { isSurveyed(steps(of: $0)) } }
+
+    /// No order of the members can make a write look worse than one without a sync.
+    private func isSurveyed(_ ofKind: [Step]) -> Bool {
+        ofKind.count { $0.write.rotation != nil } >= surveyTurns || ofKind.last?.write.synced.isEmpty == true
+    }
+
+    var isComplete: Bool { hasEnded && isSurveyed }
+
+    var unsyncedKind: String? { steps.last.flatMap { $0.write.synced.isEmpty ? writes.kinds[$0.write.kind] : nil } }
+
+    /// The doubts of this trail and of earlier ones that no earlier loss has tested.
+    ///
+    /// Work in the background raises none: a file counts only if most writes sync it, or each write of a kind changes it.
+    var openDoubts: Set<SyncDoubt> {
+        var doubts = earlier.untested
+        if steps.contains(where: { $0.exposed.contains(.minority) }) { doubts.insert(.minority) }
+        let copies = steps.reduce(0) { $0 + $1.write.syncedMembers }
+        let syncs = steps.flatMap(\.write.synced)
+        let logs = Set(steps.flatMap(\.left)).filter { name in 2 * syncs.count { $0.name == name } > copies }
+        for (kind, name) in writes.kinds.enumerated() {
+            let own = steps(of: kind)
+            var files = logs.intersection(own.flatMap(\.left))
+            if isSurveyed(own), let first = own.first {
+                files.formUnion(own.reduce(first.left) { $0.intersection($1.left) })
+                let needed = own.reduce(first.write.synced) { $0.intersection($1.write.synced) }
+                doubts.formUnion(steps.flatMap { needed.subtracting($0.write.synced) }.map(SyncDoubt.skipped))
+            }
+            doubts.formUnion(files.map { .unsynced(kind: name, file: $0) })
+        }
+        return doubts.subtracting(earlier.tested)
+    }
+
+    /// The open doubts, without earlier ones about a file that it has waited for in vain. A server's own work on its
+    /// log may meet an answer by chance, and no loss could ever test that.
+    var lastingDoubts: Set<SyncDoubt> {
+        guard isComplete, aimed > 0 else { return openDoubts }
+        return openDoubts.filter { doubt in doubt == .minority || steps.contains { tests(doubt, after: $0) } }
+    }
+
+    /// None if a further write has begun, whose syncs may have passed.
+    var testedDoubts: Set<SyncDoubt> {
+        guard hasEnded, let last = steps.last else { return [] }
+        return last.exposed.union(openDoubts.filter { tests($0, after: last) })
     }
 }

@@ -35,6 +35,8 @@ final class ManagedCluster: MemberProcesses {
 
         /// The processes of each member.
         func processes() -> [[pid_t]] { with { $0.map { $0.groups.flatMap(\.processes) } } }
+
+        func processes(of member: Int) -> [pid_t] { with { $0[member].groups.flatMap(\.processes) } }
     }
 
     private static let clusters = Atomic(0)

@@ -30,6 +30,27 @@ struct PowerLossTests {
     }
 
     @Test(
+        "a store that leaves changes after each sync needs a loss for each kind of write",
+        arguments: Tier.sample(1, of: [("marks", Int32(0)), ("swapped-marks", 4)]))
+    func marks(way: String, status: Int32) async throws {
+        let run = try await OwnSystem.run(
+            OwnSystem.smallStore("durable.py", way: way, nodes: 1),
+            "--clients 2 --think 5ms --warm-up 0s --duration 9s --timeout 20s --key-count 4 "
+                + "--fault '200ms power-off all for 100ms' --fault '5s power-off all for 100ms'")
+        #expect(run.result.status == status, "\(run.result.testDescription)")
+    }
+
+    @Test(
+        "a leader that answers one kind of write before its own sync loses it", .enabled(if: Tier.isAll),
+        arguments: [("sound", Int32(0)), ("hasty", 4), ("unsynced", 4), ("slow-unsynced", 4)])
+    func leader(way: String, status: Int32) async throws {
+        let run = try await OwnSystem.run(
+            OwnSystem.smallStore("synced_cluster.py", way: way, nodes: 3),
+            "--clients 1 --think 5ms --warm-up 0s --duration 14s --timeout 20s --fault '200ms power-off all for 100ms'")
+        #expect(run.result.status == status, "\(run.result.testDescription)")
+    }
+
+    @Test(
         "nothing durable is taken away",
         arguments: Tier.sample(2, of: ["fsync", "dsync", "reopen", "flagged", "msync"]) + (Tier.isAll ? ["syncfs"] : [])
     )

@@ -47,11 +47,24 @@ def append(line, is_new):
         ctypes.CDLL(None).syncfs(log)
 
 
+def append_with_mark(line, is_new):
+    """Syncs between a record and a mark that recovery doesn't need. Only one order of the two is right."""
+    mark = b"mark -\n"
+    first, second = (line, mark) if is_new or way == "marks" else (mark, line)
+    os.pwrite(log, first, end)
+    os.fdatasync(log)
+    os.pwrite(log, second, end + len(first))
+    return len(first + second)
+
+
 def put(key, value):
     global end
     line = f"{key} {value}\n".encode()
-    append(line, key not in data)
-    end += len(line)
+    if way in ("marks", "swapped-marks"):
+        end += append_with_mark(line, key not in data)
+    else:
+        append(line, key not in data)
+        end += len(line)
     data[key] = value
 
 

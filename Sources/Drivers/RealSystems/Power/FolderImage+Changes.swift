@@ -1,0 +1,56 @@
+import CKeeper
+
+// What a member has written between a request and its answer, and how much of that its image has.
+extension FolderImage {
+    /// A member's folder and image just before a request.
+    struct Mark {
+        let listing: FolderListing
+        let generation: Int
+    }
+
+    /// Files by their paths within the folder. The empty path stands for the names of all files.
+    struct Changes: Equatable {
+        /// The files that were written to since the mark, and then synced.
+        var synced: Set<String> = []
+        /// The files that were written to since the mark, and not synced after that.
+        var left: Set<String> = []
+        /// All files with unsynced changes, each with a number that its next sync changes.
+        var unsynced: [String: Int] = [:]
+    }
+
+    func mark() -> Mark { Mark(listing: FolderListing(of: folder), generation: generation) }
+
+    /// - Parameter mapped: the full paths of the files that the member can write to through its memory.
+    func changes(since mark: Mark, mapped: [String]) -> Changes {
+        let present = FolderListing(of: folder)
+        var changes = Changes()
+        for (id, file) in present.files {
+            let earlier = mark.listing.files[id]?.stamp
+            guard !kept.contains(id) else {
+                if file.stamp != earlier { changes.synced.insert(file.path) }
+                continue
+            }
+            let version = copied[id]?.version
+            // A write to mapped memory may leave the file's time as it is.
+            let isMapped =
+                everSynced.parts[id] != nil || (everSynced.touches(id) && mapped.contains(folder + file.path))
+            if let version, version.generation > mark.generation, isMapped || version.stamp != earlier {
+                changes.synced.insert(file.path)
+            }
+            guard isMapped ? differs(file.path) : file.stamp != version?.stamp else { continue }
+            changes.unsynced[file.path] = version?.generation ?? 0
+            if isMapped || file.stamp != earlier { changes.left.insert(file.path) }
+        }
+        if generation > mark.generation, listing.names != mark.listing.names { changes.synced.insert("") }
+        // Beside a kept file, all names stay.
+        if kept.isEmpty, present.names != listing.names {
+            changes.unsynced[""] = generation
+            if present.names != mark.listing.names { changes.left.insert("") }
+        }
+        return changes
+    }
+
+    private func differs(_ path: String) -> Bool {
+        cfiles_copy_changes(folder + path, copy + path, Self.sectorBytes, 0) > 0
+    }
+}

@@ -1,0 +1,54 @@
+import Deployments
+import Glibc
+import LoopbackRuntime
+import Measurement
+import Records
+
+/// The names in a member's folder at one moment, with what changes when a file is written to.
+struct FolderListing: Sendable {
+    struct Stamp: Equatable, Sendable {
+        let size: Int
+        /// In nanoseconds since 1970.
+        let time: Int
+
+        init(_ facts: stat) {
+            size = facts.st_size
+            time = facts.st_mtim.tv_sec * 1_000_000_000 + facts.st_mtim.tv_nsec
+        }
+    }
+
+    private(set) var names: [String: FolderImage.FileID] = [:]
+    /// The regular files, with their paths within the folder.
+    private(set) var files: [FolderImage.FileID: (path: String, stamp: Stamp)] = [:]
+
+    init() {}
+
+    init(of folder: String) {
+        var paths = [""]
+        while let path = paths.popLast(), names.count < FolderImage.Bounds().entries {
+            var facts = stat()
+            guard lstat(folder + path, &facts) == 0 else { continue }
+            add(path, facts)
+            if facts.st_mode & S_IFMT == S_IFDIR {
+                paths += AtomicFile.names(in: folder + path).map { path + "/" + $0 }
+            }
+        }
+    }
+
+    mutating func add(_ path: String, _ facts: stat) {
+        names[path] = FolderImage.FileID(facts)
+        if facts.st_mode & S_IFMT == S_IFREG { files[FolderImage.FileID(facts)] = (path, Stamp(facts)) }
+    }
+
+    /// Waits until any further write gives its file another time. Files get their times from a clock that ticks at
+    /// least every 10 ms.
+    func awaitNextTick() {
+        guard let newest = files.values.map(\.stamp.time).max() else { return }
+        var now = timespec()
+        for _ in 0..<12 {
+            clock_gettime(CLOCK_REALTIME_COARSE, &now)
+            if now.tv_sec * 1_000_000_000 + now.tv_nsec > newest { return }
+            Pause.milliseconds(1)
+        }
+    }
+}

@@ -1,0 +1,59 @@
+/// What the members' disks had of one write at the moment of its answer.
+struct FollowedWrite {
+    /// A file of one member. The segments of a log, and other files that differ only by numbers, count as one.
+    struct File: Hashable {
+        let member: Int
+        let name: String
+
+        init(_ path: String, of member: Int) {
+            self.member = member
+            var name = "$DATA"
+            for character in path where !character.isNumber || name.last != "*" {
+                name.append(character.isNumber ? "*" : character)
+            }
+            self.name = name
+        }
+    }
+
+    /// The unsynced data of a file. It stays the same value until that file's next sync.
+    struct Change: Hashable {
+        let member: Int
+        let path: String
+        let generation: Int
+
+        var file: File { File(path, of: member) }
+    }
+
+    let kind: Int
+    /// The position of the member that could sync first; nil if all could sync at once.
+    let rotation: Int?
+    private(set) var synced: Set<File> = []
+    /// The changes that it has left unsynced, at the members that have synced a part of it.
+    private(set) var left: Set<Change> = []
+    /// All that a loss of power would have taken, also from earlier writes.
+    private(set) var unsynced: Set<Change> = []
+
+    /// - Parameter waiting: the members that wait for a sync.
+    init(kind: Int, rotation: Int?, _ changesByMember: [Int: FolderImage.Changes], waiting: [Int] = []) {
+        self.kind = kind
+        self.rotation = rotation
+        for (member, changes) in changesByMember {
+            synced.formUnion(changes.synced.map { File($0, of: member) })
+            for (path, generation) in changes.unsynced {
+                let change = Change(member: member, path: path, generation: generation)
+                unsynced.insert(change)
+                if !changes.synced.isEmpty, changes.left.contains(path) { left.insert(change) }
+            }
+        }
+        // A member between two syncs of a file that a majority has finished is only behind, and lacks the write.
+        let finished = synced.subtracting(left.map(\.file))
+        for change in left where waiting.contains(change.member) {
+            let file = change.file
+            guard 2 * finished.count(where: { $0.name == file.name }) > changesByMember.count else { continue }
+            synced.remove(file)
+            left.remove(change)
+        }
+    }
+
+    var syncedMembers: Int { Set(synced.map(\.member)).count }
+}
