@@ -15,6 +15,27 @@ extension HeldCall {
         return facts.kind != CSECCOMP_MSYNC || facts.length == earlier.facts.length
     }
 
+    /// Whether it is an `io_submit` that certainly makes nothing durable, just as `pwrite` doesn't.
+    var isPlainSubmit: Bool {
+        // Its second and third arguments are the number of requests, and where their addresses lie.
+        guard facts.kind == CSECCOMP_SUBMIT, (1...1_024).contains(facts.address),
+            let list = memory(at: facts.flags, count: 8 * Int(facts.address))
+        else { return false }
+        return stride(from: 0, to: list.count, by: 8).allSatisfy { offset in
+            let address = list.withUnsafeBytes { $0.loadUnaligned(fromByteOffset: offset, as: UInt64.self) }
+            return memory(at: address, count: 18).map(Self.isPlain) == true
+        }
+    }
+
+    /// - Parameter request: the start of a `struct iocb`, as in io_submit(2).
+    static func isPlain(request: [UInt8]) -> Bool {
+        let flags = request.withUnsafeBytes { $0.loadUnaligned(fromByteOffset: 12, as: UInt32.self) }
+        let opcode = request.withUnsafeBytes { $0.loadUnaligned(fromByteOffset: 16, as: UInt16.self) }
+        let syncFlags: UInt32 = 2 | 4
+        let syncOpcodes: [UInt16] = [2, 3]
+        return flags & syncFlags == 0 && !syncOpcodes.contains(opcode)
+    }
+
     /// Nil for other calls, or if they can't be read.
     var openFlags: Int32? {
         if facts.kind == CSECCOMP_OPEN { return Int32(truncatingIfNeeded: facts.flags) }

@@ -25,10 +25,12 @@ extension ManagedCluster {
                 stakes.place()
                 while !step.isOver { Pause.milliseconds(5) }
             }
+            // They die one by one, but must lose power together.
+            for member in struck { send(SIGSTOP, to: member) }
             for (member, open) in zip(struck, files) { try review(member, open, power) }
             power.state.update { $0.longestNanoseconds = max($0.longestNanoseconds ?? 0, MonotonicClock.now() - start) }
         } catch {
-            for member in struck { power.endWithholding(of: member)?.image?.discard() }
+            for member in struck { releaseSyncs(of: member) }
             throw error
         }
     }
@@ -47,7 +49,13 @@ extension ManagedCluster {
 
     /// Lets members go on whose turn to die hasn't come, because the window has ended.
     func releaseSyncs() {
-        for member in layout.members { power?.endWithholding(of: member)?.image?.discard() }
+        for member in layout.members { releaseSyncs(of: member) }
+    }
+
+    private func releaseSyncs(of member: Int) {
+        guard let ended = power?.endWithholding(of: member) else { return }
+        ended.image?.discard()
+        if members.with({ !$0[member].isPaused }) { send(SIGCONT, to: member) }
     }
 
     func takeImages(of struck: [Int], _ power: PowerSupply) throws -> [WritableFiles] {

@@ -74,6 +74,10 @@ extension ManagedCluster {
             patience = Patience(nanoseconds: 30 * power.stepNanoseconds, isCancelled: isCancelled)
         }
         power.note(trail, at: struck)
+        // Any further write to a file with O_DSYNC could save the last one.
+        if !trail.testedDoubts.isEmpty, struck.contains(where: { power.image(of: $0)?.kept.isEmpty == false }) {
+            for member in struck { send(SIGSTOP, to: member) }
+        }
     }
 
     /// Lets the members catch up first, or their work on earlier writes would count for the next one.

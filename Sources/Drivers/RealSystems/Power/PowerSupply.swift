@@ -29,7 +29,7 @@ final class PowerSupply: CallWatcher {
         var withholdings: [Int: Withholding] = [:]
         /// Those of the members that have run under the load.
         var ledgers: [Int: SyncLedger] = [:]
-        /// The members that have used `io_submit`, and those that have run a program for another architecture.
+        /// The members that have synced by `io_submit`, and those that have run a program for another architecture.
         var submitters: Set<Int> = []
         var foreigners: Set<Int> = []
         var hasDeniedRing = false
@@ -118,13 +118,14 @@ final class PowerSupply: CallWatcher {
         }
         if state.hasBlockedWrite, !state.evidence.isComplete {
             return
-                "power-off can't follow writes that use io_submit or RWF_DSYNC, or open a file with O_DSYNC each time"
+                "power-off can't follow a write that syncs by io_submit or RWF_DSYNC, or opens a new file with O_DSYNC"
         }
         guard state.longestNanoseconds != nil, !state.hasMetWrites else { return state.evidence.gap }
         return "no node wrote to its folder just before it lost power, so its syncs weren't tested"
     }
 
     func take(_ call: HeldCall) -> Bool {
+        guard !call.isPlainSubmit else { return false }
         var isTaken = false
         state.update { state in
             switch call.facts.kind {
