@@ -105,6 +105,20 @@ final class FolderImageTests {
         #expect(["synced", "snapshot"].map(read) == ["new", ""])
     }
 
+    @Test("an old file loses the load's changes, unless a sync may have covered it", arguments: [false, true])
+    func base(syncsAll: Bool) throws {
+        let names = ["synced", "once-kept", "checkpoint"]
+        for name in names { try write("old", to: name) }
+        var ledger = SyncLedger(since: SyncLedger.now)
+        let base = try FolderImage(baseOf: folder, keeping: [id("once-kept")])
+        for name in names { try write("new", to: name) }
+        ledger.note(syncOf: syncsAll ? nil : id("synced"), at: SyncLedger.now)
+        let image = try FolderImage(of: folder, keeping: [], after: ledger, since: base)
+        base.discard()
+        try image.restore()
+        #expect(names.map(read) == ["new", "new", syncsAll ? "new" : "old"])
+    }
+
     @Test("a file counts as synced if it is older than the ledger, than a sync of all files, or than 30 s")
     func ledger() {
         let second = 1_000_000_000

@@ -39,7 +39,8 @@ struct FolderImage: Sendable {
     /// The folder at the time of the latest sync.
     private(set) var listing = FolderListing()
     private(set) var generation = 0
-    var copy: String { "\(folder).image\(generation)" }
+    var copy: String { "\(folder).\(name)\(generation)" }
+    private var name = "image"
     /// When all data was last taken for durable, in nanoseconds since 1970.
     private var wholeTime = SyncLedger.now
     /// The files of the copy, with their paths within it. A new file may get the ID of an old one, but not its birth.
@@ -51,11 +52,12 @@ struct FolderImage: Sendable {
     private var bytes = 0
 
     /// Takes all that the folder has now for durable, except the data of files that the ledger knows to be unsynced.
+    ///
+    /// - Parameter base: the folder when that ledger began.
     init(
-        of folder: String, keeping kept: Set<FileID>, after ledger: SyncLedger? = nil, within bounds: Bounds = Bounds()
-    )
-        throws
-    {
+        of folder: String, keeping kept: Set<FileID>, after ledger: SyncLedger? = nil, since base: FolderImage? = nil,
+        within bounds: Bounds = Bounds()
+    ) throws {
         self.folder = folder
         self.kept = kept
         self.bounds = bounds
@@ -63,7 +65,27 @@ struct FolderImage: Sendable {
             throw DeploymentError("power-off needs a file system that isn't mounted with 'sync' or 'dirsync'")
         }
         let now = wholeTime
-        try build { ledger?.isUnsynced($0, bornAt: $1, at: now) == true ? .empty : .present }
+        try build { id, birth in
+            if let base, let old = base.copied[id], birth != 0, old.birth == birth,
+                ledger?.hasNoSync(of: id, at: now) == true
+            {
+                return .earlier(path: base.copy + old.path, old.version)
+            }
+            return ledger?.isUnsynced(id, bornAt: birth, at: now) == true ? .empty : .present
+        }
+    }
+
+    /// Copies the folder of a member that runs, and leaves out the files that change meanwhile.
+    init(baseOf folder: String, keeping kept: Set<FileID>) throws {
+        self.folder = folder
+        self.kept = kept
+        bounds = Bounds(bytes: 512 << 20)
+        name = "base"
+        try build { _, _ in .present }
+        let later = FolderListing(of: folder)
+        copied = copied.filter { id, file in
+            later.names[file.path] == id && later.files[id]?.stamp == file.version?.stamp
+        }
     }
 
     /// The image at the member's death. A write to a kept file is a sync, so it may have made names durable.

@@ -8,6 +8,27 @@ import Records
 import UserText
 
 extension ManagedCluster {
+    /// Copies the members' folders before the load, so that a file that is never synced can lose all its changes.
+    func beginToFollowSyncs() {
+        guard let power, power.seesAllSyncs else { return }
+        power.beginLedgers(of: layout.members)
+        for member in layout.members {
+            // A file may go during the copy. The fault itself reports a lasting obstacle.
+            let base = (try? copyBase(of: member, power)) ?? (try? copyBase(of: member, power))
+            power.state.update { $0.bases[member] = base }
+        }
+    }
+
+    private func copyBase(of member: Int, _ power: PowerSupply) throws -> FolderImage {
+        send(SIGSTOP, to: member)
+        let open = Result { try WritableFiles(of: try awaitStandstill(of: member)) }
+        send(SIGCONT, to: member)
+        let kept = try open.get().synchronous(hasSubmitted: power.state.value.submitters.contains(member))
+        return try FolderImage(baseOf: realFolder(of: member), keeping: kept)
+    }
+
+    private func realFolder(of member: Int) -> String { "\(realPath(folder) ?? folder)/\(member)" }
+
     /// Takes images of members' folders, and lets the members run on for a moment. If it throws, they go on as before.
     ///
     /// At first their syncs pass, which shows one that covers the wrong data. Then none does, which shows one that comes late.
@@ -63,11 +84,13 @@ extension ManagedCluster {
         for member in struck { send(SIGSTOP, to: member) }
         return try struck.map { member in
             let open = try WritableFiles(of: try awaitStandstill(of: member))
-            let own = "\(realPath(folder) ?? folder)/\(member)"
+            let own = realFolder(of: member)
+            let base = power.takeBase(of: member)
+            defer { base?.discard() }
             let state = power.state.value
             let image = try FolderImage(
                 of: own, keeping: open.synchronous(hasSubmitted: state.submitters.contains(member)),
-                after: state.ledgers[member])
+                after: state.ledgers[member], since: base)
             power.state.update { $0.withholdings[member] = .init(image: image, folder: own) }
             return open
         }

@@ -29,6 +29,8 @@ final class PowerSupply: CallWatcher {
         var withholdings: [Int: Withholding] = [:]
         /// Those of the members that have run under the load.
         var ledgers: [Int: SyncLedger] = [:]
+        /// The members' folders before the load, until their first restart.
+        var bases: [Int: FolderImage] = [:]
         /// The members that have synced by `io_submit`, and those that have run a program for another architecture.
         var submitters: Set<Int> = []
         var foreigners: Set<Int> = []
@@ -54,7 +56,7 @@ final class PowerSupply: CallWatcher {
     /// The time between two requests that are staked while syncs are withheld.
     let stepNanoseconds: UInt64
     /// A user's command may write to a member's folder, and no filter sees its syncs.
-    private let seesAllSyncs: Bool
+    let seesAllSyncs: Bool
 
     init(_ plan: PlannedTrial) throws {
         if let reason = CallFilter.obstacle { throw DeploymentError("power-off can't hold syncs back here: \(reason)") }
@@ -65,11 +67,18 @@ final class PowerSupply: CallWatcher {
     }
 
     /// Takes the present files of members for synced. Their set-up runs outside the filter, and needn't sync.
-    func beginLedgers(of members: some Sequence<Int>) {
+    func beginLedgers(of members: some Collection<Int>) {
         guard seesAllSyncs else { return }
+        for member in members { takeBase(of: member)?.discard() }
         state.update { state in
             for member in members { state.ledgers[member] = SyncLedger(since: SyncLedger.now) }
         }
+    }
+
+    func takeBase(of member: Int) -> FolderImage? {
+        var base: FolderImage?
+        state.update { base = $0.bases.removeValue(forKey: member) }
+        return base
     }
 
     /// The members that wait for a sync.

@@ -16,7 +16,12 @@ struct SyncLedger: Sendable {
     /// The latest sync of each file. A new file may get the ID of an old one.
     private var times: [FolderImage.FileID: Int] = [:]
 
-    init(since start: Int) { wholeTime = start }
+    private let start: Int
+
+    init(since start: Int) {
+        self.start = start
+        wholeTime = start
+    }
 
     static var now: Int {
         var time = timespec()
@@ -44,6 +49,11 @@ struct SyncLedger: Sendable {
             note(syncOf: nil, at: Self.now)
         default: note(syncOf: nil, at: Self.now)
         }
+    }
+
+    /// Whether a file's durable data is still what it was when the ledger began.
+    func hasNoSync(of file: FolderImage.FileID, at time: Int) -> Bool {
+        wholeTime == start && times[file] == nil && time - Self.writebackNanoseconds < start
     }
 
     func isUnsynced(_ file: FolderImage.FileID, bornAt birth: Int, at time: Int) -> Bool {

@@ -177,7 +177,6 @@ final class ManagedCluster: MemberProcesses {
     func surround(with surroundings: Surroundings) {
         links?.change { ($0.surroundings, $0.delays) = (surroundings, [:]) }
         brake?.reset(to: surroundings.disk)
-        power?.beginLedgers(of: layout.members)
     }
 
     func output(of member: Int) -> String { "\(folder)/\(member).log" }

@@ -224,6 +224,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
         }
         isSurrounded = true
         cluster.surround(with: surroundings)
+        if surroundings == request.plan.surroundings { (cluster as? ManagedCluster)?.beginToFollowSyncs() }
     }
 
     /// The statuses of the members that answer. One that a fault has killed refuses at once, and one that is slow may know
