@@ -21,7 +21,7 @@ package protocol BlackoutLoad {
     /// Begins the next write. If the last one is still under way, another client makes it.
     ///
     /// - Returns: the position of its kind.
-    func write() -> Int
+    func write(_ role: BlackoutRole) -> Int
 
     /// Nil if the load is lost.
     var step: BlackoutStep? { get }

@@ -23,11 +23,11 @@ struct WriteTrailTests {
 
     private static let writes = BlackoutWrites(kinds: ["a put", "a cas", "a delete"])
     /// The time of each write, as a share of the usual time for all.
-    private static let paces = [0.02, 0.1, 0.6]
+    private static let paces = [0.02, 0.1, 0.5]
 
     private func lose(
         members: Int = 1, pace: Double = 0.02, seed: UInt64 = 0, after earlier: SyncEvidence = SyncEvidence(),
-        _ store: (Request) -> [Int: FolderImage.Changes]
+        overlap: [Int]? = nil, _ store: (Request) -> [Int: FolderImage.Changes]
     ) -> (last: Request, evidence: SyncEvidence) {
         var trail = WriteTrail(Self.writes, members: members, after: earlier, seed: seed)
         while true {
@@ -36,7 +36,10 @@ struct WriteTrailTests {
             let order = (0..<members).map { ($0 + (rotation ?? 0)) % members }
             let request = Request(number: trail.count + 1, kind: kind, order: order)
             let write = FollowedWrite(kind: kind, rotation: rotation, store(request))
-            if trail.goesOn(after: write, timeShare: Double(request.number) * pace) { continue }
+            if trail.goesOn(after: write, timeShare: Double(request.number) * pace) {
+                let second = overlap.map { FollowedWrite(kind: 0, rotation: 0, request.sync(on: $0)) }
+                if !trail.wantsOverlap || trail.goesOn(afterOverlap: second) { continue }
+            }
             var evidence = earlier
             evidence.add(trail)
             return (request, evidence)
@@ -46,6 +49,15 @@ struct WriteTrailTests {
     @Test("it is the first one without a sync", arguments: [1, 10, 110])
     func unsynced(period: Int) {
         #expect(lose(pace: 0) { $0.sync($0.number % period == 0 ? [] : ["/log"]) }.last.number == period)
+    }
+
+    @Test("it is one that overlaps another, if fewer nodes sync it or the leader doesn't")
+    func overlap() {
+        let ends = [[], [0], [1, 2], [0, 2]].map { nodes in
+            lose(members: 3, overlap: nodes) { $0.sync(on: [0, 1 + $0.number % 2]) }.last.number
+        }
+        #expect(ends.prefix(3) == [10, 10, 10])
+        #expect(ends[3] > 20)
     }
 
     @Test("a write without a sync is no evidence for the other kinds")

@@ -14,7 +14,7 @@ package enum LoadOrder: Sendable, Codable {
     case stake(before: Int)
     /// The next three are for the time in which all nodes are about to lose power.
     case beginBlackout
-    case writeInBlackout
+    case writeInBlackout(BlackoutRole)
     case endBlackout
     /// A fault, as text.
     case strike(String)

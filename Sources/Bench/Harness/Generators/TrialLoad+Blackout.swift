@@ -23,8 +23,8 @@ extension TrialLoad: BlackoutLoad {
         return status.blackoutWrites
     }
 
-    func write() -> Int {
-        ask(.writeInBlackout, parts: 1)
+    func write(_ role: BlackoutRole) -> Int {
+        ask(.writeInBlackout(role), parts: 1)
         return status().blackoutKind ?? 0
     }
 

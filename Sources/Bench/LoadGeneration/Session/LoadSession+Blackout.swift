@@ -11,6 +11,13 @@ package enum BlackoutStep: Sendable, Codable {
     case impossible
 }
 
+/// Whether a write of a ``Blackout`` goes out alone, or is one of two that overlap. Those two are of the first kind.
+package enum BlackoutRole: Sendable, Codable {
+    case alone
+    case leading
+    case overlapping
+}
+
 /// The writes that a ``Blackout`` can ask for.
 package struct BlackoutWrites: Sendable, Codable {
     /// The kinds that take turns, as in "a cas".
@@ -56,13 +63,13 @@ extension LoadSession {
         loop.perform { [self] in blackout = blackout ?? Blackout() }
     }
 
-    package func writeInBlackout() {
+    package func writeInBlackout(_ role: BlackoutRole) {
         loop.perform { [self] in
             guard let serial = blackout.map({ $0.serial + 1 }) else { return }
             blackout?.serial = serial
             blackout?.step = .underWay
             if let stakes {
-                let kind = stakes.placeOneMore { [unowned self] step in
+                let kind = stakes.placeOneMore(role) { [unowned self] step in
                     if blackout?.serial == serial { blackout?.step = step }
                 }
                 blackout?.kind = kind

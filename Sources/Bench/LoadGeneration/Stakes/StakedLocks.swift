@@ -58,8 +58,12 @@ final class StakedLocks: Stakes {
 
     var blackoutWrites: BlackoutWrites? { BlackoutWrites(kinds: ["a grant"]) }
 
-    func placeOneMore(then done: @escaping (BlackoutStep) -> Void) -> Int {
-        takeOrWithdraw(then: done)
+    func placeOneMore(_ role: BlackoutRole, then done: @escaping (BlackoutStep) -> Void) -> Int {
+        switch role {
+        case .alone: takeOrWithdraw(then: done)
+        case .leading: take(by: clientOfBlackout, then: done)
+        case .overlapping: take(by: clientOfBlackout + plan.nodes, then: done)
+        }
         return 0
     }
 
@@ -71,11 +75,15 @@ final class StakedLocks: Stakes {
             withdrawals += 1
             return withdrawLocksOfBlackout { done(.prepared) }
         }
+        take(by: clientOfBlackout, then: done)
+    }
+
+    private func take(by client: Int, then done: @escaping (BlackoutStep) -> Void) {
         guard let slot = freeSlot else { return done(.impossible) }
         let now = MonotonicClock.now()
         let lock = StakedLock(
             slot: slot, lease: plan.workload.leaseNanoseconds, timeout: plan.timeoutNanoseconds, requests, at: now)
-        lock.client = clientOfBlackout
+        lock.client = client
         lock.onGrant = { done(.written) }
         all.append(lock)
         ofBlackout.append(lock)

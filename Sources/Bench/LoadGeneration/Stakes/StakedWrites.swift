@@ -38,6 +38,7 @@ final class StakedWrites<Operation>: Stakes {
     /// The number of its latest write, unless that has been answered.
     private var unanswered: Int?
     private let send: Send
+    private let nodes: Int
     private let waitNanoseconds: UInt64
     /// The time until which the next fault waits for the latest write; 0 once that has ended.
     private var deadline: UInt64 = 0
@@ -54,6 +55,7 @@ final class StakedWrites<Operation>: Stakes {
         placed = [first]
         self.probes = probes
         self.send = send
+        nodes = plan.nodes
         waitNanoseconds = .milliseconds(20) + 4 * plan.paceOfSurroundings.nanoseconds
     }
 
@@ -91,9 +93,22 @@ final class StakedWrites<Operation>: Stakes {
         return writes
     }
 
+    func placeOneMore(_ role: BlackoutRole, then done: @escaping (BlackoutStep) -> Void) -> Int {
+        guard role != .alone else { return advanceSeries(then: done) }
+        guard !isSettled, seriesOfBlackouts < Self.mostOfBlackouts, let next = nextSeries().first else {
+            done(.impossible)
+            return 0
+        }
+        seriesOfBlackouts += 1
+        placed.append(next)
+        // Another client of the same node makes the second write.
+        send(next.write, failures + (role == .overlapping ? nodes : 0)) { done($0 ? .written : .prepared) }
+        return 0
+    }
+
     /// Each turn begins a series, and takes the older ones a step further. So the latest write of each kind is always
     /// the last one of its key, and no other write hides its loss.
-    func placeOneMore(then done: @escaping (BlackoutStep) -> Void) -> Int {
+    private func advanceSeries(then done: @escaping (BlackoutStep) -> Void) -> Int {
         if unanswered != nil { failures += 1 }
         if due.isEmpty, seriesOfBlackouts < Self.mostOfBlackouts {
             due = [nextSeries()[...]] + later

@@ -3,13 +3,13 @@ protocol Stakes: AnyObject {
     /// Prepares for a fault, by its position in the plan.
     func place(before fault: Int, at now: UInt64)
 
-    /// What ``placeOneMore(then:)`` can stake in the next ``Blackout``; nil if nothing.
+    /// What ``placeOneMore(_:then:)`` can stake in the next ``Blackout``; nil if nothing.
     var blackoutWrites: BlackoutWrites? { get }
 
     /// Stakes something more at once, or makes room for that, and calls back when those requests have ended.
     ///
     /// - Returns: the position of its kind in ``blackoutWrites``.
-    func placeOneMore(then done: @escaping (BlackoutStep) -> Void) -> Int
+    func placeOneMore(_ role: BlackoutRole, then done: @escaping (BlackoutStep) -> Void) -> Int
 
     /// Whether that fault should wait.
     func isPlacing(at now: UInt64) -> Bool

@@ -13,12 +13,14 @@ final class PowerSupply: CallWatcher {
         var image: FolderImage?
         /// The syncs that wait, each with what it covers.
         var syncs: [(call: HeldCall, data: SyncedData)] = []
+        /// The syncs whose data the image has, and that may return.
+        var imaged: [HeldCall] = []
         /// The calls that would write durably after their release, and so wait until the member's death.
         var writes: [HeldCall] = []
         var synced = SyncedData()
         /// By thread, the sync that has passed and will come again. Before Linux 5.19, a stop interrupts a held call.
         var repeats: [UInt32: HeldCall] = [:]
-        var calls: [HeldCall] { syncs.map(\.call) + writes }
+        var calls: [HeldCall] { syncs.map(\.call) + imaged + writes }
         /// The first files outside its folder that it has opened for writing.
         var outsideFiles: Set<String> = []
         /// The real path of its folder.
@@ -85,6 +87,15 @@ final class PowerSupply: CallWatcher {
     func waitingMembers(among members: [Int]) -> [Int] {
         let held = state.value.withholdings
         return members.filter { held[$0]?.syncs.isEmpty == false }
+    }
+
+    func takeImagedSyncs(of member: Int) -> [HeldCall] {
+        var calls: [HeldCall] = []
+        state.update {
+            calls = $0.withholdings[member]?.imaged ?? []
+            $0.withholdings[member]?.imaged = []
+        }
+        return calls
     }
 
     func image(of member: Int) -> FolderImage? { state.value.withholdings[member]?.image }
@@ -167,6 +178,10 @@ extension PowerSupply.Withholding {
     /// Holds each call but an ordinary open. Writes to a file that is opened with `O_DSYNC` would need no further call.
     fileprivate mutating func take(_ call: HeldCall) -> Bool {
         if let passed = repeats.removeValue(forKey: call.facts.thread), call.repeats(passed) { return false }
+        if let place = imaged.firstIndex(where: { $0.facts.thread == call.facts.thread && call.repeats($0) }) {
+            imaged[place] = call
+            return true
+        }
         if [CSECCOMP_FSYNC, CSECCOMP_MSYNC, CSECCOMP_OTHER_SYNC].contains(call.facts.kind) {
             let data = SyncedData(of: call)
             syncs.append((call, data))

@@ -39,6 +39,9 @@ struct WriteTrail {
     private var aimed = 0
     private var target: FollowedWrite?
     private var hasEnded = false
+    /// How often two writes have overlapped, and the number of single writes at the latest time.
+    private(set) var overlaps = 0
+    private var countAtOverlap = 0
 
     init(_ writes: BlackoutWrites, members: Int, after earlier: SyncEvidence, seed: UInt64) {
         self.writes = writes
@@ -63,7 +66,22 @@ struct WriteTrail {
     mutating func goesOn(after write: FollowedWrite, timeShare: Double) -> Bool {
         append(write)
         let isForced = write.synced.isEmpty || count >= writes.most || timeShare >= Self.longest
-        hasEnded = isForced || (isSurveyed && endsByChoice(timeShare: timeShare))
+        hasEnded = isForced || (overlaps >= surveyTurns && endsByChoice(timeShare: timeShare))
+        return !hasEnded
+    }
+
+    /// Whether the next two writes should overlap. They do so after the survey, with each order, and then now and again.
+    var wantsOverlap: Bool { isSurveyed && (overlaps < surveyTurns || (aimed == 0 && count >= countAtOverlap + 24)) }
+
+    /// Takes a write that went out during another one's sync. It ends the trail if it has less than each single write.
+    mutating func goesOn(afterOverlap write: FollowedWrite?) -> Bool {
+        overlaps += 1
+        countAtOverlap = count
+        guard let write else { return true }
+        let needed = steps.reduce(steps[0].write.synced) { $0.intersection($1.write.synced) }
+        hasEnded =
+            !needed.isSubset(of: write.synced) || steps.allSatisfy { write.syncedMembers < $0.write.syncedMembers }
+        if hasEnded { append(write) }
         return !hasEnded
     }
 
@@ -139,7 +157,7 @@ struct WriteTrail {
         ofKind.count { $0.write.rotation != nil } >= surveyTurns || ofKind.last?.write.synced.isEmpty == true
     }
 
-    var isComplete: Bool { hasEnded && isSurveyed }
+    var isComplete: Bool { hasEnded && isSurveyed && (overlaps > 0 || unsyncedKind != nil) }
 
     var unsyncedKind: String? { steps.last.flatMap { $0.write.synced.isEmpty ? writes.kinds[$0.write.kind] : nil } }
 

@@ -8,7 +8,7 @@ struct PowerLossTests {
     private func run(_ way: String, _ fault: String = "power-off all") async throws -> RealRun {
         try await OwnSystem.run(
             OwnSystem.smallStore("durable.py", way: way, nodes: 1),
-            "--clients 2 --think 5ms --warm-up 0s --duration 3s --timeout 20s --key-count 4 --fault '200ms \(fault) for 100ms'"
+            "--clients 2 --think 5ms --warm-up 0s --duration 4s --timeout 20s --key-count 4 --fault '200ms \(fault) for 100ms'"
         )
     }
 
@@ -27,6 +27,14 @@ struct PowerLossTests {
     func overwrite(way: String) async throws {
         let run = try await run(way)
         #expect(run.result.status == 4, "\(run.result.testDescription)")
+    }
+
+    @Test(
+        "a group commit must not count a write that came during its sync",
+        arguments: Tier.sample(1, of: ["group", "racy-group"]))
+    func groupCommit(way: String) async throws {
+        let run = try await run(way)
+        #expect(run.result.status == (way == "group" ? 0 : 4), "\(run.result.testDescription)")
     }
 
     @Test(
@@ -78,7 +86,7 @@ struct PowerLossTests {
             """
         let run = try await OwnSystem.run(
             file,
-            "--clients 2 --think 5ms --warm-up 0s --duration 3s --timeout 20s --lease 20s "
+            "--clients 2 --think 5ms --warm-up 0s --duration 4s --timeout 20s --lease 20s "
                 + "--fault '200ms power-off all for 100ms'")
         #expect(run.result.status == status, "\(run.result.testDescription)")
     }

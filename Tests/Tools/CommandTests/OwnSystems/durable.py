@@ -18,6 +18,8 @@ end = text.rfind(b"\n") + 1
 data = dict(line.split(" ", 1) for line in text[:end].decode().splitlines())
 memory = mmap.mmap(log, 0) if way in ("msync", "mapped", "wrong-page") else None
 lock = threading.Lock()
+syncing = threading.Lock()
+durable = 0
 writes = itertools.count(1)
 other = os.open(os.environ["DATA"] + "/other", os.O_RDWR | os.O_CREAT)
 if way == "unused-dsync":
@@ -76,7 +78,24 @@ def handle_lock(name, owner, lease):
     return (200, "")
 
 
+def commit_in_group(key, value):
+    """One sync serves all writes before it. The racy way also counts those that came during it."""
+    global durable
+    with lock:
+        if value is not None:
+            put(key, value)
+        answer, needed = (200, data[key]) if key in data else (404, ""), end
+    with syncing:
+        if durable < needed:
+            covered = end
+            os.fdatasync(log)
+            durable = end if way == "racy-group" else covered
+    return answer
+
+
 def handle(key, value, _):
+    if way in ("group", "racy-group"):
+        return commit_in_group(key, value)
     with lock:
         if key.startswith("locks/"):
             return handle_lock(key, *value.split())

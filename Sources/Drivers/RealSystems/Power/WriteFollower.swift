@@ -1,0 +1,133 @@
+import Deployments
+import LoadGeneration
+import LoopbackRuntime
+import Measurement
+
+/// Lets the load make one write after the other, and passes the syncs that come before each answer.
+struct WriteFollower {
+    private typealias Marks = [Int: FolderImage.Mark]
+
+    let cluster: ManagedCluster
+    let power: PowerSupply
+    let load: any BlackoutLoad
+    let struck: [Int]
+    /// The files that the members can write to through their memory.
+    let mapped: [String]
+    /// For each write, the time from its last sync to its answer.
+    var answerTimes: [UInt64] = []
+
+    mutating func follow(_ writes: BlackoutWrites) throws -> WriteTrail {
+        let start = MonotonicClock.now()
+        var trail = WriteTrail(writes, members: struck.count, after: power.state.value.evidence, seed: power.seed)
+        while let write = try followOne(in: trail) {
+            let timeShare = Double(MonotonicClock.now() - start) / Double(9 * power.stepNanoseconds)
+            guard trail.goesOn(after: write, timeShare: timeShare) else { break }
+            if trail.wantsOverlap,
+                !trail.goesOn(afterOverlap: try followOverlap(rotation: trail.overlaps % struck.count))
+            {
+                break
+            }
+        }
+        return trail
+    }
+
+    /// Nil if no write is answered in time.
+    private mutating func followOne(in trail: WriteTrail) throws -> FollowedWrite? {
+        let patience = patience(steps: 30)
+        while !patience.isOver {
+            try letCatchUp()
+            let marks = markFolders()
+            let kind = load.write(.alone)
+            let rotation = trail.rotation(for: kind)
+            var turns = turns(from: rotation ?? 0)
+            switch try passSyncs(in: &turns, patience) {
+            case nil, .impossible: return nil
+            case .underWay where power.blocksWrite(among: struck): return nil
+            case .underWay, .prepared: continue
+            case .written:
+                answerTimes.append(MonotonicClock.now() - turns.latest)
+                return write(kind: kind, rotation: rotation, since: marks)
+            }
+        }
+        return nil
+    }
+
+    /// Sends a write during the sync of another one. A wrong group commit takes that sync for both.
+    ///
+    /// - Returns: the second write, or the first if it is answered without a sync; nil if that fails.
+    private func followOverlap(rotation: Int) throws -> FollowedWrite? {
+        try letCatchUp()
+        var marks = markFolders()
+        let kind = load.write(.leading)
+        let moment = power.stepNanoseconds / 5 + 2 * (usualAnswerTime ?? 0)
+        wait(upTo: 10 * power.stepNanoseconds) { !power.waitingMembers(among: struck).isEmpty }
+        wait(upTo: moment) { power.waitingMembers(among: struck) == struck }
+        if load.step == .underWay {
+            for member in power.waitingMembers(among: struck) { try cluster.imageSyncs(of: member, power) }
+            marks = markFolders()
+            _ = load.write(.overlapping)
+            wait(upTo: moment)
+            for call in struck.flatMap(power.takeImagedSyncs) { call.release() }
+            wait(upTo: moment)
+        }
+        var turns = turns(from: rotation)
+        guard try passSyncs(in: &turns, patience(steps: 30)) == .written else { return nil }
+        return write(kind: kind, rotation: rotation, since: marks)
+    }
+
+    private var usualAnswerTime: UInt64? { answerTimes.sorted().dropFirst(answerTimes.count / 2).first }
+
+    private func patience(steps: UInt64) -> Patience {
+        Patience(nanoseconds: steps * power.stepNanoseconds, isCancelled: cluster.isCancelled)
+    }
+
+    private func turns(from first: Int) -> SyncTurns {
+        SyncTurns(
+            order: Array(struck[first...] + struck[..<first]), stepNanoseconds: power.stepNanoseconds,
+            answerNanoseconds: usualAnswerTime, at: MonotonicClock.now())
+    }
+
+    /// The wait also ends with the latest write.
+    private func wait(upTo nanoseconds: UInt64, until isDone: () -> Bool = { false }) {
+        let patience = Patience(nanoseconds: nanoseconds, isCancelled: cluster.isCancelled)
+        while !patience.isOver, !isDone(), load.step == .underWay { Pause.milliseconds(1) }
+    }
+
+    /// The members' work on earlier writes must not count for the next one.
+    private func letCatchUp() throws {
+        for _ in 0..<4 {
+            let waiting = power.waitingMembers(among: struck)
+            if waiting.isEmpty { break }
+            for member in waiting { try cluster.passSyncs(of: member, power) }
+            Pause.milliseconds(2)
+        }
+    }
+
+    private func markFolders() -> Marks {
+        var marks: Marks = [:]
+        for member in struck { marks[member] = power.image(of: member)?.mark() }
+        for mark in marks.values { mark.listing.awaitNextTick() }
+        return marks
+    }
+
+    private func write(kind: Int, rotation: Int?, since marks: Marks) -> FollowedWrite {
+        var changes: [Int: FolderImage.Changes] = [:]
+        for (member, mark) in marks { changes[member] = power.image(of: member)?.changes(since: mark, mapped: mapped) }
+        return FollowedWrite(kind: kind, rotation: rotation, changes, waiting: power.waitingMembers(among: struck))
+    }
+
+    /// Returns the write's state when it has ended, or when nothing has happened for long, as at a paused member.
+    private func passSyncs(in turns: inout SyncTurns, _ patience: Patience) throws -> BlackoutStep? {
+        while !patience.isOver, !turns.isIdle(at: MonotonicClock.now()) {
+            Pause.milliseconds(1)
+            // In this order, a sync that follows the answer isn't passed.
+            let waiting = power.waitingMembers(among: turns.order)
+            let step = load.step
+            guard step == .underWay else { return step }
+            guard let member = turns.next(among: waiting, at: MonotonicClock.now()) else { continue }
+            try cluster.passSyncs(of: member, power)
+            turns.notePass(of: member, at: MonotonicClock.now())
+        }
+        return .underWay
+    }
+}
