@@ -98,6 +98,11 @@ struct WriteTrailTests {
         #expect(loss.last.kind == kind)
     }
 
+    @Test("it is of a kind that adds unusually little to the log", arguments: 0..<3)
+    func small(kind: Int) {
+        #expect(lose { [0: FolderImage.Changes(synced: ["/log"], growth: $0.kind == kind ? 9 : 80)] }.last.kind == kind)
+    }
+
     @Test("it is a rare one that leaves changes in the log", arguments: [4, 7, 10, 19])
     func rare(period: Int) {
         #expect(lose { $0.sync(leaving: $0.number % period == 0 ? ["/log"] : []) }.last.number % period == 0)

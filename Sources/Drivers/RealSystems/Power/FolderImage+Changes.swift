@@ -16,6 +16,8 @@ extension FolderImage {
         var left: Set<String> = []
         /// All files with unsynced changes, each with a number that its next sync changes.
         var unsynced: [String: Int] = [:]
+        /// The bytes by which the synced files have grown.
+        var growth = 0
     }
 
     func mark() -> Mark { Mark(listing: FolderListing(of: folder), generation: generation) }
@@ -35,6 +37,7 @@ extension FolderImage {
             let isMapped =
                 everSynced.parts[id] != nil || (everSynced.touches(id) && mapped.contains(folder + file.path))
             if let version, version.generation > mark.generation, isMapped || version.stamp != earlier {
+                changes.growth += max(0, version.stamp.size - (earlier?.size ?? 0))
                 changes.synced.insert(file.path)
             }
             guard isMapped ? differs(file.path) : file.stamp != version?.stamp else { continue }

@@ -27,6 +27,8 @@ struct FollowedWrite {
     let kind: Int
     /// The position of the member that could sync first; nil if all could sync at once.
     let rotation: Int?
+    /// The most bytes by which the synced files of a member have grown.
+    let growth: Int
     private(set) var synced: Set<File> = []
     /// The changes that it has left unsynced, at the members that have synced a part of it.
     private(set) var left: Set<Change> = []
@@ -37,6 +39,7 @@ struct FollowedWrite {
     init(kind: Int, rotation: Int?, _ changesByMember: [Int: FolderImage.Changes], waiting: [Int] = []) {
         self.kind = kind
         self.rotation = rotation
+        growth = changesByMember.values.map(\.growth).max() ?? 0
         for (member, changes) in changesByMember {
             synced.formUnion(changes.synced.map { File($0, of: member) })
             for (path, generation) in changes.unsynced {

@@ -20,9 +20,13 @@ struct WriteTrail {
         let backing: Int
         /// The files in which it has left changes, of those that are synced at other times.
         let leftFiles: Int
+        /// Higher the less it has added to its files, if that is unusually little. The rest may be in a buffer.
+        let smallness: Int
 
         static func < (first: Rank, second: Rank) -> Bool {
-            (first.doubts, -first.backing, first.leftFiles) < (second.doubts, -second.backing, second.leftFiles)
+            (first.doubts, -first.backing, first.leftFiles, first.smallness) < (
+                second.doubts, -second.backing, second.leftFiles, second.smallness
+            )
         }
     }
 
@@ -133,11 +137,14 @@ struct WriteTrail {
         var syncs: [FollowedWrite.File: Int] = [:]
         for file in steps.flatMap(\.write.synced) { syncs[file, default: 0] += 1 }
         let syncedNames = Set(syncs.keys.map(\.name))
+        // A sound kind may be small too, and must not end every trail.
+        let usualGrowth = earlier.losses == 0 ? steps.reduce(0) { $0 + $1.write.growth } / count : 0
         return steps.map { step in
             Rank(
                 doubts: open.count { tests($0, after: step) },
                 backing: step.write.synced.reduce(0) { $0 + syncs[$1, default: 0] },
-                leftFiles: step.left.count(where: syncedNames.contains))
+                leftFiles: step.left.count(where: syncedNames.contains),
+                smallness: 2 * step.write.growth < usualGrowth ? step.write.growth.leadingZeroBitCount : 0)
         }
     }
 
