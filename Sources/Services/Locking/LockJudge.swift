@@ -263,6 +263,8 @@ public struct LockJudge: HistoryJudge {
             let (compared, regression) = timeline.compareTokens(after: holds.prefix(settledHere.holds))
             findings.comparedTokens += compared
             if let regression { findings.fencing = findings.fencing.combined(with: .violated(regression)) }
+            let counter = TokenCounter.verdict(of: holds.dropFirst(settledHere.holds)) { !isOfLoad($0) }
+            findings.fencing = findings.fencing.combined(with: counter)
             judges.append(fencing)
         }
         if promise.order != .any { judges.append(order) }

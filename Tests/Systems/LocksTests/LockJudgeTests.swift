@@ -21,6 +21,22 @@ struct LockJudgeTests {
         }
     }
 
+    @Test(
+        "a shared counter that falls below a staked lock's token is in doubt, unlike counters for each lock or shard",
+        arguments: [
+            ([7, 8, 9, 10, 8], true), ([7, 8, 9, 10, 10], true), ([7, 8, 9, 10, 11], false), ([7, 1, 1, 1, 8], false),
+            ([7, 50, 8, 51, 9], false),
+        ] as [([UInt64], Bool)])
+    func sharedCounter(tokens: [UInt64], isInDoubt: Bool) {
+        let holds = tokens.enumerated().map { place, token in
+            let time = UInt64(10 * place)
+            return LockHoldRecord(
+                requested: time, granted: time + 1, released: time + 2, token: token, arrival: 0,
+                lock: UInt32(place % 4), user: 0, client: 0, isShared: false)
+        }
+        #expect(TokenCounter.verdict(of: holds) { $0 > 0 }.isUnknown == isInDoubt)
+    }
+
     /// A fault in a history, in a later piece than the records that it contradicts.
     enum Fault: CaseIterable { case none, token, arrival, overlap, staleWrite }
 
