@@ -2,6 +2,7 @@ import InputFiles
 import LoopbackRuntime
 import ProtocolKit
 import Records
+import Workload
 
 extension MatrixExpansion {
     /// The most clients of a simulated trial.
@@ -106,6 +107,20 @@ extension MatrixExpansion {
         // Real servers take seconds to lose power, and to recover.
         guard hasOtherSystems, faults.contains(where: \.cutsPower) else { return nil }
         return faults.map { min($0.afterNanoseconds, .seconds(3_600)) + .seconds(10) }.max()
+    }
+
+    /// A user's store may sync its deletes in another way than its other writes, so a loss of power tests them too.
+    func addDeletes(to trial: inout PlannedTrial, of system: ResolvedSystem) {
+        let service = system.entry.service
+        let comparesOnlyFiles = matrix.systems.allSatisfy {
+            (try? catalogue.entry(named: $0.value.system))?.file != nil
+        }
+        guard trial.losesPower, comparesOnlyFiles,
+            let mix = try? OperationMix(parsing: service.defaultMix + ",delete=5", allowedKinds: service.kinds)
+        else { return }
+        var wider = trial
+        wider.workload.mix = mix
+        if system.outside?.objection(to: wider) == nil { trial = wider }
     }
 
     private var hasOtherSystems: Bool {

@@ -91,6 +91,21 @@ struct PowerLossTests {
         #expect(run.result.status == status, "\(run.result.testDescription)")
     }
 
+    @Test(
+        "a store that has deletes gets some, unless its cas then can't work",
+        arguments: [OwnSystem.Client.adapter, .http])
+    func deletes(client: OwnSystem.Client) async throws {
+        try await TemporaryFolder.with { folder in
+            try OwnSystem(client: client).text.write(
+                to: folder.appending(path: "mine.yaml"), atomically: true, encoding: .utf8)
+            let words = ["run", "mine.yaml", "--fault", "1s power-off all", "--dry-run", "--format", "json"]
+            let result = try await Command.run(words, in: folder)
+            #expect(
+                result.status == 0 && result.output.contains("delete") == (client == .adapter),
+                "\(result.testDescription)")
+        }
+    }
+
     @Test("a staked cas may miss a key whose writes have failed")
     func failedStakes() async throws {
         let run = try await OwnSystem(client: .adapter, lie: "full").run(
