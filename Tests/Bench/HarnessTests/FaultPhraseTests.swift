@@ -31,9 +31,18 @@ struct FaultPhraseTests {
             ("1s power-off 1 torn for 1s", "1 power-off 1 torn; 2 restart 1"),
             ("1s power-off 1 for 1s torn", "1 power-off 1 torn; 2 restart 1"),
             ("1s partition leader | rest; 2s one-way 1 -> 2", "1 partition 0|rest; 2 one-way 1>2"),
+            ("1s kill n1 for 1s; 3s one-way n0>n1,n2", "1 kill 1; 2 restart 1; 3 one-way 0>1,2"),
             ("1s kill holder for 1s", "1 kill c0; 2 restart c0"),
         ])
     func expanded(script: String, faults: String) throws { #expect(try written(script) == faults) }
+
+    @Test(
+        "a time in the wrong place gets advice that works",
+        arguments: [("kill leader at 2s for 1s", "'2s kill leader for 1s'"), ("1s pause leader 2s", "'for 2s'")])
+    func misplacedTime(script: String, advice: String) {
+        let error = #expect(throws: FaultTextError.self) { try written(script) }
+        #expect(error?.description.hasSuffix(advice) == true)
+    }
 
     @Test(
         "a fault without a meaning is refused",

@@ -47,7 +47,7 @@ package struct FaultListing: Codable, Sendable {
             The letters A, B and so on stand for nodes; 'where A leads' gives A to the leader.
             In runs, '10s run: COMMAND' runs your own command, which finds the leader's
             address in $COORDBENCH_LEADER. Real systems and system files also take 'wipe'.
-            coordbench's own algorithms need --durability synced for 'power-off' and 'wipe'.
+            coordbench's own algorithms take it with --durability synced.
 
             \(table(faults.filter(\.isForRuns)))
             In simulations only, as in 'run --runtime simulator --fault "1s loss 0.1"':

@@ -90,6 +90,11 @@ extension MatrixExpansion {
         // An outside system's deployment says itself whether it can erase a disk.
         let own = faults.filter { !$1.takesData || (system.outside == nil && !canTakeData(by: $1, in: trial, system)) }
         if let (text, fault) = own.first(where: { !$1.isForRealNodes && !$1.isEmulated }) {
+            var synced = trial
+            synced.durability = .synced
+            if fault.takesData, canTakeData(by: fault, in: synced, system) {
+                throw ScenarioError("\(trial.variant) needs --durability synced for '\(text)'", at: place)
+            }
             throw ScenarioError(
                 "only the simulator can inject '\(text)'" + advice(onSimulating: fault, in: trial, one, system),
                 at: matrix.faults.first { $0.value.text == text }?.place ?? place)

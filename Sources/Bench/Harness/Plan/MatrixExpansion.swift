@@ -215,6 +215,9 @@ struct MatrixExpansion {
             if fault.value.namesHolder, !system.entry.service.hasHolders {
                 throw refuse("\(trial.variant) isn't a lock service, so it has no holder")
             }
+            if fault.value.form?.isCut == true, FaultResolver.roles(in: fault.value.text).contains("holder") {
+                throw refuse("a cut can't name the holder; cut off a client, as in 'partition c0|rest'")
+            }
             if trial.nodes == 1, case .oneWay? = fault.value.form, fault.value.text.contains("rest") {
                 throw refuse(
                     "\(trial.variant) has one node here, so '\(fault.value.text)' has no link to cut; see --nodes")

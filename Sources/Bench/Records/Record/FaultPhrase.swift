@@ -21,6 +21,12 @@ struct FaultPhrase {
     init(_ text: String) throws(FaultTextError) {
         words = Self.spellings.reduce(text) { $0.replacing($1.typed, with: $1.meant) }.split(separator: " ").map(
             String.init)
+        words = words.map(Self.withoutHostNames)
+        if words.count == 3, Self.verbsForSeveral.contains(words[0]), words[2].last?.isLetter == true,
+            Quantity.duration(words[2]) != nil
+        {
+            throw FaultTextError(text, "write its length as 'for \(words[2])'")
+        }
         if words.count > 3, words[words.count - 3] == "for", words.last == "torn" {
             words.insert(words.removeLast(), at: words.count - 2)
         }
@@ -34,6 +40,15 @@ struct FaultPhrase {
         for target in targets.isEmpty ? [""] : targets where words != ["restart"] {
             _ = try Fault(parsing: self.text(for: target)) { _ in NodeID(0) }
         }
+    }
+
+    /// Turns `n1`, the name of a node's host, into the node's number.
+    private static func withoutHostNames(_ word: String) -> String {
+        let characters = Array(",\(word),")
+        let places = characters.indices.dropFirst().dropLast().filter {
+            !(characters[$0] == "n" && ",|>".contains(characters[$0 - 1]) && characters[$0 + 1].isNumber)
+        }
+        return String(places.map { characters[$0] })
     }
 
     var verb: String { words.first ?? "" }

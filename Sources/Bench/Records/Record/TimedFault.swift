@@ -42,6 +42,12 @@ public struct TimedFault: Sendable, Hashable, Codable {
         }
         let parts = text.dropFirst(text.hasPrefix("@") ? 1 : 0).split(separator: " ", maxSplits: 1)
         guard parts.count == 2, let time = Quantity.duration(String(parts[0])) else {
+            var words = text.split(separator: " ")
+            if let at = words.dropLast().firstIndex(of: "at"), Quantity.duration(String(words[at + 1])) != nil {
+                let time = words.remove(at: at + 1)
+                words.remove(at: at)
+                throw FaultTextError(text, "its time comes first, as in '\(time) \(words.joined(separator: " "))'")
+            }
             // If the fault itself is invalid, report that instead of the missing time.
             if Self.command(in: text) == nil { _ = try FaultPhrase(text) }
             throw FaultTextError(missingTimeIn: text)
