@@ -173,7 +173,8 @@ package struct FaultSchedule {
         }
         records += left.map { fault in
             let isPutOff = !followsEvents && lengths.time(of: fault) > fault.afterNanoseconds
-            let cause = isPutOff ? ", since the fault that it ends began late; raise --duration" : ""
+            let advice = !followsEvents && fault.cutsPower ? "; raise --duration" : ""
+            let cause = isPutOff ? ", since the fault that it ends began late; raise --duration" : advice
             return FaultRecord(
                 fault: fault.text, afterNanoseconds: fault.afterNanoseconds, failure: reasonToEnd + cause)
         }

@@ -24,7 +24,9 @@ extension LoadSession {
     /// The failure of the prologue, with what the servers have said.
     func explained(_ failure: ScriptRunner.Failure) -> TrialError {
         var said = serverErrors.prefix(3).map(\.description)
-        if said.isEmpty, failure.error == .timedOut { said = ["the server takes connections and doesn't answer"] }
+        if said.isEmpty, failure.error == .timedOut {
+            said = ["the server takes connections and doesn't answer within --timeout"]
+        }
         let cause = ([failure.error.name] + said).joined(separator: "; ")
         return .preparationFailed(operation: failure.place + 1, of: failure.count, error: cause)
     }

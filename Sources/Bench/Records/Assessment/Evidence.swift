@@ -18,8 +18,9 @@ struct Evidence {
         guard let load = block.load else { return "the load gave no report" }
         guard let servers = block.servers else { return "the servers weren't examined" }
         let gaps = [
-            doubt(aboutMalformedAnswers: load.malformedAnswers), unreadWrites(load), servers.blindSpots.first, lostNode,
-            missedFault, unansweredKind(load), lostService, unstakedFault(load), shortLease(load), load.divergence,
+            doubt(aboutMalformedAnswers: load.malformedAnswers), unreadWrites(load), blindSpot, lostNode,
+            missedFault, unansweredKind(load), lostService, idlePowerLoss(load, servers), unstakedFault(load),
+            shortLease(load), load.divergence,
             stuckKey(load), missingRivals(load, servers),
         ]
         return gaps.compactMap(\.self).first
@@ -35,15 +36,23 @@ struct Evidence {
 
     /// The first missing piece that better aimed faults wouldn't give.
     var gapOfSystem: String? {
-        guard let load = block.load, let servers = block.servers else { return gap }
-        let blindSpot = servers.blindSpots.first { $0 != servers.idlePowerLoss }
+        guard let load = block.load, block.servers != nil else { return gap }
         return doubt(aboutMalformedAnswers: load.malformedAnswers) ?? blindSpot ?? load.divergence
     }
+
+    private var blindSpot: String? { block.servers?.blindSpots.first { $0 != block.servers?.idlePowerLoss } }
 
     private func stuckKey(_ load: LoadObservation) -> String? {
         guard load.lacksRewrites else { return nil }
         let isLock = record.plan.family == .locks
         return isLock ? "a lock was never granted again after the faults" : "some keys took no write after the faults"
+    }
+
+    private func idlePowerLoss(_ load: LoadObservation, _ servers: ServerObservation) -> String? {
+        guard let reason = servers.idlePowerLoss else { return nil }
+        let hasRestart = record.plan.faults.contains { $0.form?.isRestart == true }
+        guard load.isShortOfNodes, !hasRestart else { return reason }
+        return "no node restarted after the loss of power, so no lost write could show; add 'for 1s' to the fault"
     }
 
     /// A node that is down may have been a second writer.

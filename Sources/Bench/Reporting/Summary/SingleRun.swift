@@ -105,7 +105,10 @@ struct SingleRun {
         let story = event + FirstFault.sequel(in: [row])
         let effects =
             clauses.isEmpty ? "\(story.capitalisedSentence)." : "After \(story), \(clauses.joined(separator: "; "))."
-        return effects + (noOutage.map { " \($0)" } ?? "")
+        let hold =
+            row.plan.losesPower && !row.plan.runsInSimulator && !clauses.isEmpty && noOutage == nil
+            ? " That may include the time for which syncs were held before." : ""
+        return effects + hold + (noOutage.map { " \($0)" } ?? "")
     }
 
     var timeline: [Block] {

@@ -251,7 +251,8 @@ struct SelfTest {
             let isOwn = transcript.answer == nil || failure.text.hasPrefix("HTTP") || failure.text.hasPrefix("error")
             reason = !isOwn ? failure.text : isMisfit ? reason : ""
             if reason.isEmpty, isMisfit {
-                reason = isHTTP ? "the system file gives this answer no meaning" : "it must succeed"
+                reason =
+                    isHTTP ? "the system file gives this answer no meaning, such as ok or not-done" : "it must succeed"
             }
             isMisfit = isMisfit || failure.error == .malformedAnswer
         }

@@ -313,10 +313,13 @@ final class PostgreSQLServers: ServerGroup {
         seen.notes += warnings
         if primaries.count > 1 {
             let addresses = primaries.map { plan.connect[$0.server] }.joined(separator: ", then ")
+            let cause =
+                Set(primaries.map(\.server)).count > 1
+                ? "no synchronous standby had" : "weren't synced, or that no synchronous standby had"
             let hasLost = schema != .locks && trial.verdicts.contains { $0.verdict.isViolated }
             seen.notes.append(
                 "the primary was restarted or replaced during the trial (\(addresses))"
-                    + (hasLost ? "; PostgreSQL may then lose commits that no synchronous standby had" : ""))
+                    + (hasLost ? "; PostgreSQL may then lose commits that \(cause)" : ""))
         }
         guard let setting = notes.all.first(where: { $0.hasPrefix("deadlock_timeout=") }), !setting.hasSuffix("ms")
         else { return seen }
