@@ -150,6 +150,8 @@ final class FolderImageTests {
         let changes = image.changes(since: mark, mapped: [])
         #expect(changes.synced == ["/sound", "/both", "/kept"])
         #expect(changes.left == ["/early", "/both"])
+        let keptTimes = [mark.listing, image.listing].compactMap { $0.files[id("kept")]?.stamp.time }
+        #expect(keptTimes.map(image.hasKeptWrite) == [true, false])
         #expect(changes.unsynced == ["/early": 1, "/both": 1, "/idle": 0])
     }
 

@@ -53,6 +53,11 @@ extension FolderImage {
         return changes
     }
 
+    /// - Parameter time: in nanoseconds since 1970.
+    func hasKeptWrite(after time: Int) -> Bool {
+        FolderListing(of: folder).files.contains { kept.contains($0.key) && $0.value.stamp.time > time }
+    }
+
     private func differs(_ path: String) -> Bool {
         cfiles_copy_changes(folder + path, copy + path, Self.sectorBytes, 0) > 0
     }

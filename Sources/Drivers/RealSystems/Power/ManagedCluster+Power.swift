@@ -76,11 +76,15 @@ extension ManagedCluster {
     private func releaseSyncs(of member: Int) {
         guard let ended = power?.endWithholding(of: member) else { return }
         ended.image?.discard()
+        resumeUnlessPaused(member)
+    }
+
+    func resumeUnlessPaused(_ member: Int) {
         if members.with({ !$0[member].isPaused }) { send(SIGCONT, to: member) }
     }
 
     func takeImages(of struck: [Int], _ power: PowerSupply) throws -> [WritableFiles] {
-        defer { for member in struck where members.with({ !$0[member].isPaused }) { send(SIGCONT, to: member) } }
+        defer { for member in struck { resumeUnlessPaused(member) } }
         for member in struck { send(SIGSTOP, to: member) }
         return try struck.map { member in
             let open = try WritableFiles(of: try awaitStandstill(of: member))

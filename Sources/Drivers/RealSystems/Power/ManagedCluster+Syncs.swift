@@ -22,12 +22,7 @@ extension ManagedCluster {
         let files = try takeImages(of: struck, power)
         var follower = WriteFollower(
             cluster: self, power: power, load: load, struck: struck, mapped: files.flatMap(\.mapped))
-        let trail = try follower.follow(writes)
-        power.note(trail, at: struck)
-        // Any further write to a file with O_DSYNC could save the last one.
-        if !trail.testedDoubts.isEmpty, struck.contains(where: { power.image(of: $0)?.kept.isEmpty == false }) {
-            for member in struck { send(SIGSTOP, to: member) }
-        }
+        power.note(try follower.follow(writes), at: struck)
         return files
     }
 

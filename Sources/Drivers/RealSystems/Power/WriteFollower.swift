@@ -1,4 +1,5 @@
 import Deployments
+import Glibc
 import LoadGeneration
 import LoopbackRuntime
 import Measurement
@@ -15,20 +16,38 @@ struct WriteFollower {
     let mapped: [String]
     /// For each write, the time from its last sync to its answer.
     var answerTimes: [UInt64] = []
+    /// When the latest answer was seen, in nanoseconds since 1970.
+    var answeredAt = 0
 
     mutating func follow(_ writes: BlackoutWrites) throws -> WriteTrail {
         let start = MonotonicClock.now()
         var trail = WriteTrail(writes, members: struck.count, after: power.state.value.evidence, seed: power.seed)
-        while let write = try followOne(in: trail) {
+        var savedWrites = 0
+        while savedWrites < 3, var write = try followOne(in: trail) {
             let timeShare = Double(MonotonicClock.now() - start) / Double(9 * power.stepNanoseconds)
-            guard trail.goesOn(after: write, timeShare: timeShare) else { break }
-            if trail.wantsOverlap,
-                !trail.goesOn(afterOverlap: try followOverlap(rotation: trail.overlaps % struck.count))
-            {
-                break
+            if trail.goesOn(after: write, timeShare: timeShare) {
+                guard trail.wantsOverlap else { continue }
+                let second = try followOverlap(rotation: trail.overlaps % struck.count)
+                if trail.goesOn(afterOverlap: second) { continue }
+                write = second ?? write
             }
+            if trail.testedDoubts.isEmpty || stopsInTime(after: write) { break }
+            trail.reopen()
+            savedWrites += 1
         }
         return trail
+    }
+
+    /// Stops members that have files with `O_DSYNC`, since any further write to one could save the last write.
+    ///
+    /// - Returns: false if that has happened already. The members then go on.
+    private func stopsInTime(after write: FollowedWrite) -> Bool {
+        guard struck.contains(where: { power.image(of: $0)?.kept.isEmpty == false }) else { return true }
+        for member in struck { cluster.send(SIGSTOP, to: member) }
+        let images = Set(write.synced.map(\.member)).compactMap(power.image)
+        guard images.contains(where: { $0.hasKeptWrite(after: answeredAt) }) else { return true }
+        for member in struck { cluster.resumeUnlessPaused(member) }
+        return false
     }
 
     /// Nil if no write is answered in time.
@@ -55,7 +74,7 @@ struct WriteFollower {
     /// Sends a write during the sync of another one. A wrong group commit takes that sync for both.
     ///
     /// - Returns: the second write, or the first if it is answered without a sync; nil if that fails.
-    private func followOverlap(rotation: Int) throws -> FollowedWrite? {
+    private mutating func followOverlap(rotation: Int) throws -> FollowedWrite? {
         try letCatchUp()
         var marks = markFolders()
         let kind = load.write(.leading)
@@ -110,7 +129,8 @@ struct WriteFollower {
         return marks
     }
 
-    private func write(kind: Int, rotation: Int?, since marks: Marks) -> FollowedWrite {
+    private mutating func write(kind: Int, rotation: Int?, since marks: Marks) -> FollowedWrite {
+        answeredAt = SyncLedger.now
         var changes: [Int: FolderImage.Changes] = [:]
         for (member, mark) in marks { changes[member] = power.image(of: member)?.changes(since: mark, mapped: mapped) }
         return FollowedWrite(kind: kind, rotation: rotation, changes, waiting: power.waitingMembers(among: struck))

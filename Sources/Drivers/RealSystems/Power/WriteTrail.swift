@@ -89,6 +89,9 @@ struct WriteTrail {
         return !hasEnded
     }
 
+    /// Takes the end back, because something else has made the last write durable.
+    mutating func reopen() { hasEnded = false }
+
     private mutating func append(_ write: FollowedWrite) {
         var exposed: Set<SyncDoubt> = 2 * write.syncedMembers <= members ? [.minority] : []
         for (kind, name) in writes.kinds.enumerated() {
