@@ -33,7 +33,8 @@ package struct BlackoutWrites: Sendable, Codable {
 /// are ``Stakes`` if the service has any, and otherwise the users' own.
 struct Blackout {
     /// The users that wait.
-    var held: [LoadMachine.Attempt] = []
+    var held: [(attempt: LoadMachine.Attempt, writes: Bool)] = []
+    var role = BlackoutRole.alone
     var step: BlackoutStep?
     /// The position of the latest write's kind in ``BlackoutWrites/kinds``.
     var kind = 0
@@ -75,6 +76,7 @@ extension LoadSession {
                 blackout?.kind = kind
                 return
             }
+            blackout?.role = role
             blackout?.single = nil
             blackout?.wantsUser = true
             sendNextUser()
@@ -83,7 +85,7 @@ extension LoadSession {
 
     package func endBlackout() {
         loop.perform { [self] in
-            for attempt in blackout.take()?.held ?? [] { calls.send(attempt, MonotonicClock.now(), self) }
+            for (attempt, _) in blackout.take()?.held ?? [] { calls.send(attempt, MonotonicClock.now(), self) }
         }
     }
 
@@ -91,11 +93,11 @@ extension LoadSession {
     func holdsInBlackout(_ user: Int, kind: Int, operation: Any) -> Bool {
         // A lock would expire while its holder waits.
         if load.recorder.kinds[kind].isFollowUp { return false }
+        let writes = (operation as? any MixedOperation)?.writes ?? !load.readingKinds.contains(kind)
         guard blackout?.wantsUser == true, blackout?.single == nil else {
-            blackout?.held.append(LoadMachine.Attempt(user: user, origin: .retry))
+            blackout?.held.append((LoadMachine.Attempt(user: user, origin: .retry), writes))
             return true
         }
-        let writes = (operation as? any MixedOperation)?.writes ?? !load.readingKinds.contains(kind)
         blackout?.single = (user, writes)
         return false
     }
@@ -112,9 +114,10 @@ extension LoadSession {
     }
 
     private func sendNextUser() {
-        guard blackout?.wantsUser == true, blackout?.single == nil, blackout?.held.isEmpty == false,
-            let attempt = blackout?.held.removeFirst()
-        else { return }
-        calls.send(attempt, MonotonicClock.now(), self)
+        guard let state = blackout, state.wantsUser, state.single == nil, !state.held.isEmpty else { return }
+        // A read may wait for the sync that the write is to overlap.
+        let place = state.role == .overlapping ? state.held.firstIndex { $0.writes } ?? 0 : 0
+        blackout?.held.remove(at: place)
+        calls.send(state.held[place].attempt, MonotonicClock.now(), self)
     }
 }

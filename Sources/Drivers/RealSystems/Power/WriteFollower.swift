@@ -85,13 +85,20 @@ struct WriteFollower {
             for member in power.waitingMembers(among: struck) { try cluster.imageSyncs(of: member, power) }
             marks = markFolders()
             _ = load.write(.overlapping)
-            wait(upTo: moment)
+            wait(upTo: 3 * moment) { hasWritten(since: marks) }
+            wait(upTo: moment / 2)
             for call in struck.flatMap(power.takeImagedSyncs) { call.release() }
             wait(upTo: moment)
         }
         var turns = turns(from: rotation)
         guard try passSyncs(in: &turns, patience(steps: 30)) == .written else { return nil }
         return write(kind: kind, rotation: rotation, since: marks)
+    }
+
+    private func hasWritten(since marks: Marks) -> Bool {
+        marks.allSatisfy { member, mark in
+            power.image(of: member)?.changes(since: mark, mapped: []).left.isEmpty == false
+        }
     }
 
     private var usualAnswerTime: UInt64? { answerTimes.sorted().dropFirst(answerTimes.count / 2).first }

@@ -75,7 +75,7 @@ struct WriteTrail {
     }
 
     /// Whether the next two writes should overlap. They do so after the survey, with each order, and then now and again.
-    var wantsOverlap: Bool { isSurveyed && (overlaps < surveyTurns || (aimed == 0 && count >= countAtOverlap + 24)) }
+    var wantsOverlap: Bool { isSurveyed && (overlaps < surveyTurns || (aimed == 0 && count >= countAtOverlap + 32)) }
 
     /// Takes a write that went out during another one's sync. It ends the trail if it has less than each single write.
     mutating func goesOn(afterOverlap write: FollowedWrite?) -> Bool {
