@@ -280,6 +280,13 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         return ProvidedService.kind(of: source.nextNoted().operation)
     }
 
+    /// Without stakes, the last write before a loss of power may be to any key, and the epilogue reads only some.
+    private var readsAfterBlackout: [Operation] {
+        let isNeeded = plan.losesPower && stakedWrites == nil && Operation.self is any MixedOperation.Type
+        return isNeeded && plan.workload.keyCount <= 1_000_000
+            ? ProvidedService.Source.pins(options: plan.workload) : []
+    }
+
     func prepare(_ part: ScriptRunner.Part) -> Int {
         let staked = stakedWrites?.placed ?? []
         self.part = part
@@ -289,7 +296,8 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
             case .prologue: staked.map { $0.write } + ProvidedService.Source.prologue(options: plan.workload)
             case .pins: ProvidedService.Source.pins(options: plan.workload)
             case .finalReads: ProvidedService.Source.finalReads(of: places.lazy.map { self.work[Int($0)].source })
-            case .epilogue: staked.map { $0.read } + ProvidedService.Source.epilogue(options: plan.workload)
+            case .epilogue:
+                staked.map { $0.read } + readsAfterBlackout + ProvidedService.Source.epilogue(options: plan.workload)
             case .secondTries(let wave, let isEnding): secondTries(inWave: wave, isEnding: isEnding)
             case .rewrites, .readsBack: side?.readsBack ?? []
             }
