@@ -60,9 +60,10 @@ struct WriteTrailTests {
         #expect(ends[3] > 20)
     }
 
-    @Test("a write without a sync is no evidence for the other kinds")
-    func earlyEnd() {
-        #expect(lose { $0.sync([]) }.evidence.gap?.hasPrefix("a put was answered without a sync") == true)
+    @Test("a write without a sync prevents a pass, also after the survey", arguments: [1, 19])
+    func earlyEnd(number: Int) {
+        let evidence = lose { $0.sync($0.number == number ? [] : ["/log"]) }.evidence
+        #expect(evidence.gap?.hasPrefix("a put was answered without a sync") == true)
     }
 
     @Test("sound stores and clusters pass with one loss", arguments: paces)

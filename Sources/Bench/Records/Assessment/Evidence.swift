@@ -19,7 +19,7 @@ struct Evidence {
         guard let servers = block.servers else { return "the servers weren't examined" }
         let gaps = [
             doubt(aboutMalformedAnswers: load.malformedAnswers), unreadWrites(load), blindSpot, lostNode,
-            missedFault, unansweredKind(load), lostService, idlePowerLoss(load, servers), unstakedFault(load),
+            missedFault, idlePowerLoss(load, servers), unansweredKind(load), lostService, unstakedFault(load),
             shortLease(load), load.divergence,
             stuckKey(load), missingRivals(load, servers),
         ]

@@ -18,6 +18,8 @@ extension FolderImage {
         var unsynced: [String: Int] = [:]
         /// The bytes by which the synced files have grown.
         var growth = 0
+        /// Whether one of the synced files is a kept one, whose writes can't be held.
+        var hasKeptFile = false
     }
 
     func mark() -> Mark { Mark(listing: FolderListing(of: folder), generation: generation) }
@@ -29,7 +31,10 @@ extension FolderImage {
         for (id, file) in present.files {
             let earlier = mark.listing.files[id]?.stamp
             guard !kept.contains(id) else {
-                if file.stamp != earlier { changes.synced.insert(file.path) }
+                if file.stamp != earlier {
+                    changes.synced.insert(file.path)
+                    changes.hasKeptFile = true
+                }
                 continue
             }
             let version = copied[id]?.version

@@ -144,9 +144,7 @@ extension ManagedCluster {
             withholding.synced != SyncedData() || !withholding.writes.isEmpty || withholding.image?.isOutdated == true
             || changed.contains { $0.hasPrefix(withholding.folder + "/") }
         let mixed = open.mixed.first { changed.contains($0) }
-        let late = state.evidence.unsyncedKind == nil ? nil : open.withDSync.first { changed.contains($0) }
         power.state.update {
-            if let late { $0.lateFile = Printable.line(late.replacing(withholding.folder, with: "$DATA")) }
             if usesFolder { $0.hasMetWrites = true }
             if let mixed { $0.mixedFile = Printable.line(mixed.replacing(withholding.folder, with: "$DATA")) }
         }

@@ -46,8 +46,8 @@ final class PowerSupply: CallWatcher {
         var hasMetWrites = false
         /// A file whose unsynced writes couldn't be told from its durable ones.
         var mixedFile: String?
-        /// A file with `O_DSYNC` that was written to after an answer for which nothing had been synced.
-        var lateFile: String?
+        /// Whether most writes before a loss of all members have gone to a file with `O_DSYNC`.
+        var hasUnheldLog = false
         var random: SeededGenerator
     }
 
@@ -132,9 +132,9 @@ final class PowerSupply: CallWatcher {
         if let file = state.mixedFile {
             return "power-off took nothing from \(file), which is open both with O_DSYNC and without"
         }
-        if let file = state.lateFile {
-            return
-                "a write was answered before it reached \(file), and power-off takes nothing from a file with O_DSYNC"
+        if state.hasUnheldLog {
+            return "power-off can't hold back writes with O_DSYNC, so an answer that comes too early might not show; "
+                + "let the nodes use fdatasync to test that"
         }
         if state.hasBlockedWrite, !state.evidence.isComplete {
             return

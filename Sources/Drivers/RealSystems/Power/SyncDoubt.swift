@@ -42,9 +42,10 @@ struct SyncEvidence {
     /// Why those losses don't justify a pass; nil if they do, or if there were none.
     var gap: String? {
         guard losses > 0 else { return nil }
+        // Other writes may hide its loss, as a bank's transfers in doubt can.
+        if let unsyncedKind { return "\(unsyncedKind) was answered without a sync, though no read has shown a loss" }
         guard isComplete else {
-            return unsyncedKind.map { "\($0) was answered without a sync, so power-off couldn't test further writes" }
-                ?? "too few writes were answered just before all nodes lost power, so their syncs weren't tested"
+            return "too few writes were answered just before all nodes lost power, so their syncs weren't tested"
         }
         guard let first = untested.map(\.description).min() else { return nil }
         let more = neededLosses == 1 ? "another 'power-off all'" : "\(neededLosses) more 'power-off all'"

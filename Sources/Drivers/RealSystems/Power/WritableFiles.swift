@@ -60,12 +60,10 @@ struct WritableFiles: Sendable {
         return Set(entries.filter { $0.flags & flags != 0 }.map { FolderImage.FileID($0.facts) })
     }
 
-    var withDSync: [String] { entries.filter { $0.flags & O_DSYNC != 0 }.map(\.path) }
-
     /// The files with `O_DSYNC` that can also be written to without it.
     var mixed: [String] {
         let plain = entries.filter { $0.flags & O_DSYNC == 0 }.map(\.path) + mapped
-        return withDSync.filter(plain.contains)
+        return entries.filter { $0.flags & O_DSYNC != 0 }.map(\.path).filter(plain.contains)
     }
 
     /// The files that have been written to since, and are still open.

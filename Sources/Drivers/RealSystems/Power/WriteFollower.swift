@@ -18,6 +18,8 @@ struct WriteFollower {
     var answerTimes: [UInt64] = []
     /// When the latest answer was seen, in nanoseconds since 1970.
     var answeredAt = 0
+    /// The writes that have changed a file with `O_DSYNC`.
+    var unheldWrites = 0
 
     mutating func follow(_ writes: BlackoutWrites) throws -> WriteTrail {
         let start = MonotonicClock.now()
@@ -35,6 +37,7 @@ struct WriteFollower {
             trail.reopen()
             savedWrites += 1
         }
+        if 2 * unheldWrites > trail.count { power.state.update { $0.hasUnheldLog = true } }
         return trail
     }
 
@@ -140,6 +143,7 @@ struct WriteFollower {
         answeredAt = SyncLedger.now
         var changes: [Int: FolderImage.Changes] = [:]
         for (member, mark) in marks { changes[member] = power.image(of: member)?.changes(since: mark, mapped: mapped) }
+        if changes.values.contains(where: \.hasKeptFile) { unheldWrites += 1 }
         return FollowedWrite(kind: kind, rotation: rotation, changes, waiting: power.waitingMembers(among: struck))
     }
 

@@ -162,12 +162,11 @@ struct WriteTrail {
 
     private var isSurveyed: Bool { writes.kinds.indices.allSatisfy { isSurveyed(steps(of: $0)) } }
 
-    /// No order of the members can make a write look worse than one without a sync.
     private func isSurveyed(_ ofKind: [Step]) -> Bool {
-        ofKind.count { $0.write.rotation != nil } >= surveyTurns || ofKind.last?.write.synced.isEmpty == true
+        ofKind.count { $0.write.rotation != nil } >= surveyTurns
     }
 
-    var isComplete: Bool { hasEnded && isSurveyed && (overlaps > 0 || unsyncedKind != nil) }
+    var isComplete: Bool { hasEnded && isSurveyed && overlaps > 0 }
 
     var unsyncedKind: String? { steps.last.flatMap { $0.write.synced.isEmpty ? writes.kinds[$0.write.kind] : nil } }
 

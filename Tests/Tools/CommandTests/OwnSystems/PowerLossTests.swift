@@ -145,7 +145,10 @@ struct PowerLossTests {
         "a loss that could take nothing is no pass",
         arguments: Tier.sample(
             1,
-            of: [("unused-dsync", "power-off 0"), ("reopen", "power-off all"), ("none", "pause 0; 200ms power-off 0")]))
+            of: [
+                ("unused-dsync", "power-off 0"), ("reopen", "power-off all"), ("dsync", "power-off all"),
+                ("none", "pause 0; 200ms power-off 0"),
+            ]))
     func untested(way: String, fault: String) async throws {
         let run = try await run(way, fault)
         #expect(run.records.first?.verdict.reason?.contains("power") == true, "\(run.result.testDescription)")
