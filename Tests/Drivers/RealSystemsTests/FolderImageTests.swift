@@ -112,7 +112,7 @@ final class FolderImageTests {
         var ledger = SyncLedger(since: SyncLedger.now)
         let base = try FolderImage(baseOf: folder, keeping: [id("once-kept")])
         for name in names { try write("new", to: name) }
-        ledger.note(syncOf: syncsAll ? nil : id("synced"), at: SyncLedger.now)
+        ledger.note(syncOf: nil, at: SyncLedger.now, oldFiles: syncsAll ? nil : [id("synced")])
         let image = try FolderImage(of: folder, keeping: [], after: ledger, since: base)
         base.discard()
         try image.restore()
