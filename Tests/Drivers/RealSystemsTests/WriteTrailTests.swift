@@ -27,7 +27,7 @@ struct WriteTrailTests {
 
     private func lose(
         members: Int = 1, pace: Double = 0.02, seed: UInt64 = 0, after earlier: SyncEvidence = SyncEvidence(),
-        overlap: [Int]? = nil, _ store: (Request) -> [Int: FolderImage.Changes]
+        overlap: [Int]? = nil, leftByOverlap: Set<String> = [], _ store: (Request) -> [Int: FolderImage.Changes]
     ) -> (last: Request, evidence: SyncEvidence) {
         var trail = WriteTrail(Self.writes, members: members, after: earlier, seed: seed)
         while true {
@@ -37,7 +37,9 @@ struct WriteTrailTests {
             let request = Request(number: trail.count + 1, kind: kind, order: order)
             let write = FollowedWrite(kind: kind, rotation: rotation, store(request))
             if trail.goesOn(after: write, timeShare: Double(request.number) * pace) {
-                let second = overlap.map { FollowedWrite(kind: 0, rotation: 0, request.sync(on: $0)) }
+                let second = overlap.map {
+                    FollowedWrite(kind: 0, rotation: 0, request.sync(on: $0, leaving: leftByOverlap))
+                }
                 if !trail.wantsOverlap || trail.goesOn(afterOverlap: second) { continue }
             }
             var evidence = earlier
@@ -58,6 +60,12 @@ struct WriteTrailTests {
         }
         #expect(ends.prefix(3) == [10, 10, 10])
         #expect(ends[3] > 20)
+    }
+
+    @Test("it is one of a batch, if only that leaves changes in the log")
+    func batch() {
+        #expect(lose(overlap: [0], leftByOverlap: ["/log"]) { $0.sync() }.last.number == 7)
+        #expect(lose(overlap: [0], leftByOverlap: ["/trace"]) { $0.sync() }.last.number > 20)
     }
 
     @Test("a write without a sync prevents a pass, also after the survey", arguments: [1, 19])

@@ -11,7 +11,7 @@ package enum BlackoutStep: Sendable, Codable {
     case impossible
 }
 
-/// Whether a write of a ``Blackout`` goes out alone, or is one of two that overlap. Those two are of the first kind.
+/// Whether a write of a ``Blackout`` goes out alone, or is one of a few that overlap. Those are of the first kind.
 package enum BlackoutRole: Sendable, Codable {
     case alone
     case leading

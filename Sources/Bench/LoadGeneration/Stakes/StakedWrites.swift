@@ -101,8 +101,10 @@ final class StakedWrites<Operation>: Stakes {
         }
         seriesOfBlackouts += 1
         placed.append(next)
-        // Another client of the same node makes the second write.
-        send(next.write, failures + (role == .overlapping ? nodes : 0)) { done($0 ? .written : .prepared) }
+        // Other clients of the same node make the overlapping writes.
+        send(next.write, failures + (role == .overlapping ? nodes * (1 + seriesCount % 2) : 0)) {
+            done($0 ? .written : .prepared)
+        }
         return 0
     }
 

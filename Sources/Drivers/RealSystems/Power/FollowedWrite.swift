@@ -35,6 +35,9 @@ struct FollowedWrite {
     /// All that a loss of power would have taken, also from earlier writes.
     private(set) var unsynced: Set<Change> = []
 
+    /// Whether a member has changed a file after syncing it, and asks for no further sync.
+    private(set) var abandonsChanges = false
+
     /// - Parameter waiting: the members that wait for a sync.
     init(kind: Int, rotation: Int?, _ changesByMember: [Int: FolderImage.Changes], waiting: [Int] = []) {
         self.kind = kind
@@ -48,6 +51,7 @@ struct FollowedWrite {
                 if !changes.synced.isEmpty, changes.left.contains(path) { left.insert(change) }
             }
         }
+        abandonsChanges = left.contains { synced.contains($0.file) && !waiting.contains($0.member) }
         // A member between two syncs of a file that a majority has finished is only behind, and lacks the write.
         let finished = synced.subtracting(left.map(\.file))
         for change in left where waiting.contains(change.member) {

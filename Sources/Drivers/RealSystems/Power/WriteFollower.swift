@@ -29,7 +29,7 @@ struct WriteFollower {
             let timeShare = Double(MonotonicClock.now() - start) / Double(9 * power.stepNanoseconds)
             if trail.goesOn(after: write, timeShare: timeShare) {
                 guard trail.wantsOverlap else { continue }
-                let second = try followOverlap(rotation: trail.overlaps % struck.count)
+                let second = try followOverlap(rotation: trail.overlaps % struck.count, isBatch: trail.overlaps > 0)
                 if trail.goesOn(afterOverlap: second) { continue }
                 write = second ?? write
             }
@@ -76,8 +76,8 @@ struct WriteFollower {
 
     /// Sends a write during the sync of another one. A wrong group commit takes that sync for both.
     ///
-    /// - Returns: the second write, or the first if it is answered without a sync; nil if that fails.
-    private mutating func followOverlap(rotation: Int) throws -> FollowedWrite? {
+    /// - Returns: the last write, or the first if it is answered without a sync; nil if that fails.
+    private mutating func followOverlap(rotation: Int, isBatch: Bool) throws -> FollowedWrite? {
         try letCatchUp()
         var marks = markFolders()
         let kind = load.write(.leading)
@@ -88,6 +88,11 @@ struct WriteFollower {
             for member in power.waitingMembers(among: struck) { try cluster.imageSyncs(of: member, power) }
             marks = markFolders()
             _ = load.write(.overlapping)
+            // With a further write, the next sync has a batch.
+            if isBatch {
+                wait(upTo: moment / 2)
+                if load.step == .underWay { _ = load.write(.overlapping) }
+            }
             wait(upTo: 3 * moment) { hasWritten(since: marks) }
             wait(upTo: moment / 2)
             for call in struck.flatMap(power.takeImagedSyncs) { call.release() }

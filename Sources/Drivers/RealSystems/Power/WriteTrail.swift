@@ -85,6 +85,7 @@ struct WriteTrail {
         let needed = steps.reduce(steps[0].write.synced) { $0.intersection($1.write.synced) }
         hasEnded =
             !needed.isSubset(of: write.synced) || steps.allSatisfy { write.syncedMembers < $0.write.syncedMembers }
+        if write.abandonsChanges, steps.allSatisfy({ !$0.write.abandonsChanges }) { hasEnded = true }
         if hasEnded { append(write) }
         return !hasEnded
     }
