@@ -31,7 +31,7 @@ struct PlanningTests {
 
     @Test(
         "real servers get time to recover from a loss of power, and so do the systems beside them",
-        arguments: [(["redis", "raft"], UInt64(12)), (["raft"], 5), (["redis", "--duration", "4s"], 4)])
+        arguments: [(["redis", "raft"], 17), (["raft"], 5), (["redis", "--duration", "4s"], 4)] as [([String], UInt64)])
     func powerWindow(words: [String], seconds: UInt64) async throws {
         let flags = ["--fault", "2s power-off all for 1s", "--dry-run", "--format", "json"]
         let result = try await Command.run(["run"] + words + flags)

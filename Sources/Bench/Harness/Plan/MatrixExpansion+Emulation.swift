@@ -111,7 +111,7 @@ extension MatrixExpansion {
         if faults.first?.cue != nil { return FaultCue.usualWindowNanoseconds }
         // Real servers take seconds to lose power, and to recover.
         guard hasOtherSystems, faults.contains(where: \.cutsPower) else { return nil }
-        return faults.map { min($0.afterNanoseconds, .seconds(3_600)) + .seconds(10) }.max()
+        return faults.map { min($0.afterNanoseconds, .seconds(3_600)) + .seconds(15) }.max()
     }
 
     /// A user's store may sync its deletes in another way than its other writes, so a loss of power tests them too.
