@@ -79,3 +79,8 @@ extension BankOperation {
     @inlinable package static var amountLimit: Int64 { 1 << 32 }
     @inlinable package static var rangeLimit: UInt32 { 1_000 }
 }
+
+extension BankOperation: MixedOperation {
+    /// An audit needs no sync, and neither does an overdraft or the opening of an account that is open.
+    package var writes: Bool { [.transfer, .local, .payout].contains(BankOperationKind(self)) }
+}

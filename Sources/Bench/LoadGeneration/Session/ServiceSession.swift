@@ -282,7 +282,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
 
     /// Without stakes, the last write before a loss of power may be to any key, and the epilogue reads only some.
     private var readsAfterBlackout: [Operation] {
-        let isNeeded = plan.losesPower && stakedWrites == nil && Operation.self is any MixedOperation.Type
+        let isNeeded = plan.losesPower && stakedWrites == nil && ProvidedService.Source.self is any RewritingSource.Type
         return isNeeded && plan.workload.keyCount <= 1_000_000
             ? ProvidedService.Source.pins(options: plan.workload) : []
     }
