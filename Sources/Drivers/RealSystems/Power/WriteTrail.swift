@@ -124,7 +124,8 @@ struct WriteTrail {
         guard timeShare >= 1 || count + 5 * turn >= writes.most else { return false }
         aimed += 1
         // A doubt may still be tested, or turn out to have been chance.
-        let waits = !testsAll && (aimed <= 2 * turn || (timeShare < 2 && count + 2 * turn < writes.most))
+        let timeLimit = aimed <= 2 * turn ? Self.longest / 2 : 2
+        let waits = !testsAll && timeShare < timeLimit && count + 2 * turn < writes.most
         // The best write gets one turn to come again. Then the best of the recent ones will do.
         let best = best(of: aimed <= turn || waits ? ranks[...] : ranks.suffix(2 * turn))
         target = steps[best].write
