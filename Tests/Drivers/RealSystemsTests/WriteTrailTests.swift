@@ -40,7 +40,7 @@ struct WriteTrailTests {
                 let second = overlap.map {
                     FollowedWrite(kind: 0, rotation: 0, request.sync(on: $0, leaving: leftByOverlap))
                 }
-                if !trail.wantsOverlap || trail.goesOn(afterOverlap: second) { continue }
+                if !trail.wantsOverlap || trail.goesOn(afterOverlap: second ?? write) { continue }
             }
             var evidence = earlier
             evidence.add(trail)
@@ -60,6 +60,14 @@ struct WriteTrailTests {
         }
         #expect(ends.prefix(3) == [10, 10, 10])
         #expect(ends[3] > 20)
+    }
+
+    @Test("overlaps that fail are no evidence")
+    func failedOverlaps() {
+        var trail = WriteTrail(BlackoutWrites(kinds: ["a write"]), members: 1, after: SyncEvidence(), seed: 0)
+        let write = FollowedWrite(kind: 0, rotation: 0, [0: FolderImage.Changes(synced: ["/log"])])
+        while trail.goesOn(after: write, timeShare: Double(trail.count)), trail.goesOn(afterOverlap: nil) {}
+        #expect(trail.wantsOverlap && !trail.isComplete)
     }
 
     @Test("it is one of a batch, if only that leaves changes in the log")

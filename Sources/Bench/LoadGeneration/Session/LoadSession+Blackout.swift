@@ -106,6 +106,12 @@ extension LoadSession {
         guard let single = blackout?.single, single.user == user else { return }
         blackout?.single = nil
         guard single.writes, case .answered = ending else {
+            guard blackout?.role != .overlapping else {
+                // The next user would come too late for the overlap.
+                blackout?.wantsUser = false
+                blackout?.step = .prepared
+                return
+            }
             // The user's own bookkeeping comes first.
             return loop.alarms.set(at: MonotonicClock.now()) { [unowned self] _ in sendNextUser() }
         }

@@ -78,10 +78,12 @@ struct WriteTrail {
     var wantsOverlap: Bool { isSurveyed && (overlaps < surveyTurns || (aimed == 0 && count >= countAtOverlap + 32)) }
 
     /// Takes a write that went out during another one's sync. It ends the trail if it has less than each single write.
+    ///
+    /// - Parameter write: nil if it was refused or has failed. The overlap is then tried again.
     mutating func goesOn(afterOverlap write: FollowedWrite?) -> Bool {
+        guard let write else { return true }
         overlaps += 1
         countAtOverlap = count
-        guard let write else { return true }
         let needed = steps.reduce(steps[0].write.synced) { $0.intersection($1.write.synced) }
         hasEnded =
             !needed.isSubset(of: write.synced) || steps.allSatisfy { write.syncedMembers < $0.write.syncedMembers }
