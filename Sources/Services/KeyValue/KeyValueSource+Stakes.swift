@@ -6,21 +6,27 @@ extension KeyValueSource: WriteStakingSource {
     private static let sparedKeys = 100
     private static let firstSample = 1_000
 
-    package static func stakedWrites(_ number: Int, options: WorkloadOptions) -> [StakedWrite] {
+    package static func stakedWrites(_ number: Int, options: WorkloadOptions, with extras: [ExtraWrite])
+        -> [StakedWrite]
+    {
         let place = options.keyCount + sparedKeys + number
+        var kinds = options.mix.kinds
         // A cas needs a value that it can expect.
-        let kinds = options.mix.kinds + (options.mix.kinds.contains("cas") ? ["put"] : [])
+        if kinds.contains("cas") { kinds.append("put") }
+        // Without deletes in the load, a system file needn't be able to create a key by a cas.
+        if kinds.contains("delete") { kinds.append("create") }
+        kinds += extras.map(\.rawValue)
         guard kinds.contains("put"), KeyValueNaming.number(.register, place) != nil else { return [] }
         let name = { KeyValueNaming.key($0, place, prefix: options.prefixBytes) }
         let (key, counter, list) = (name(.register), name(.counter), name(.list))
         let values = (1...5).map { LoadValues(options, users: 0).sample($0 * firstSample + number) }
+        let creation = KeyValueCommand.compareAndSet(key: key, expected: nil, value: values[3])
         let writes: [(kind: String, needs: [String], key: Bytes, command: KeyValueCommand)] = [
             ("a put of a new key", ["put"], key, .put(key: key, value: values[0])),
             ("a put of an old key", ["put"], key, .put(key: key, value: values[1])),
             ("a cas", ["cas"], key, .compareAndSet(key: key, expected: values[1], value: values[2])),
             ("a delete", ["delete"], key, .delete(key: key)),
-            // Without deletes, a system file needn't be able to create a key by a cas.
-            ("a cas of a new key", ["cas", "delete"], key, .compareAndSet(key: key, expected: nil, value: values[3])),
+            ("a cas of a new key", ["cas", "delete", "create"], key, creation),
             ("an increment", ["increment"], counter, .increment(key: counter, by: 1)),
             ("an append", ["append"], list, .append(key: list, value: values[4])),
         ]
@@ -31,8 +37,10 @@ extension KeyValueSource: WriteStakingSource {
 }
 
 extension LeanSource: WriteStakingSource {
-    package static func stakedWrites(_ number: Int, options: WorkloadOptions) -> [StakedWrite] {
-        KeyValueSource.stakedWrites(number, options: options).map {
+    package static func stakedWrites(_ number: Int, options: WorkloadOptions, with extras: [ExtraWrite])
+        -> [StakedWrite]
+    {
+        KeyValueSource.stakedWrites(number, options: options, with: extras).map {
             (LeanCommand($0.write), LeanCommand($0.read), LeanCommand($0.removal), $0.shellCommand, $0.kind)
         }
     }

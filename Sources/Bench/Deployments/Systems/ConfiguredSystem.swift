@@ -1,3 +1,4 @@
+import ProtocolKit
 import Records
 
 /// An outside system with a user's choice of options, as plans and trials see it. Its driver is in its ``LoadEntry``.
@@ -7,12 +8,18 @@ package protocol ConfiguredSystem: Sendable {
     var judging: Judging { get }
     var usualMembers: Int { get }
     var startNote: String? { get }
+    /// The writes that a loss of power should test besides those of the default mix; nil for none.
+    var extraWrites: [ExtraWrite]? { get }
 
     func hasLeader(among members: Int) -> Bool
     func objection(to plan: PlannedTrial) -> String?
     func checkPrograms(for plan: PlannedTrial) throws
     func deploy(_ request: DeploymentRequest) throws -> any Deployment
     func connect(_ request: DeploymentRequest) throws -> any Deployment
+}
+
+extension ConfiguredSystem {
+    package var extraWrites: [ExtraWrite]? { nil }
 }
 
 /// A system that a user's package adds to the catalogue.

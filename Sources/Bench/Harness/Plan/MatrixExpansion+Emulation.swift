@@ -114,20 +114,6 @@ extension MatrixExpansion {
         return faults.map { min($0.afterNanoseconds, .seconds(3_600)) + .seconds(15) }.max()
     }
 
-    /// A user's store may sync its deletes in another way than its other writes, so a loss of power tests them too.
-    func addDeletes(to trial: inout PlannedTrial, of system: ResolvedSystem) {
-        let service = system.entry.service
-        let comparesOnlyFiles = matrix.systems.allSatisfy {
-            (try? catalogue.entry(named: $0.value.system))?.file != nil
-        }
-        guard trial.losesPower, comparesOnlyFiles,
-            let mix = try? OperationMix(parsing: service.defaultMix + ",delete=5", allowedKinds: service.kinds)
-        else { return }
-        var wider = trial
-        wider.workload.mix = mix
-        if system.outside?.objection(to: wider) == nil { trial = wider }
-    }
-
     private var hasOtherSystems: Bool {
         matrix.systems.contains { (try? catalogue.entry(named: $0.value.system))?.cluster == nil }
     }

@@ -50,7 +50,8 @@ final class StakedWrites<Operation>: Stakes {
 
     /// Nil if the load has no such writes.
     init?(of source: any WriteStakingSource.Type, _ plan: PlannedTrial, probes: Probes?, send: @escaping Send) {
-        series = { source.stakedWrites($0, options: plan.workload).compactMap { $0 as? Stake } }
+        let extras = plan.extraWrites ?? []
+        series = { source.stakedWrites($0, options: plan.workload, with: extras).compactMap { $0 as? Stake } }
         guard let first = series(0).first else { return nil }
         placed = [first]
         self.probes = probes

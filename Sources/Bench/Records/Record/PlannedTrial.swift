@@ -122,6 +122,8 @@ public struct PlannedTrial: Sendable, Hashable, Codable {
     public var seed: UInt64 = 1
     /// Faults during the window, by time.
     public var faults: [TimedFault] = []
+    /// What is staked before a loss of power besides the kinds of the mix; nil for nothing.
+    package var extraWrites: [ExtraWrite]?
     /// True for a trial in virtual time; nil on sockets.
     package var isSimulated: Bool?
     /// The parts of the trial's surroundings; each is nil if it adds nothing.
@@ -151,7 +153,7 @@ public struct PlannedTrial: Sendable, Hashable, Codable {
         case search, clients, inFlight, threads, ranks, workload, warmUpNanoseconds, windowNanoseconds, requests
         case timeoutNanoseconds, isJudged, seed, faults, isSimulated, roundTripNanoseconds, jitterNanoseconds
         case linkBytesPerSecond, regions, syncLatency, diskBytesPerSecond, capacity, paceMilliseconds, retry
-        case connect, pairing
+        case connect, pairing, extraWrites
     }
 
     /// Creates a trial with defaults for all other settings.

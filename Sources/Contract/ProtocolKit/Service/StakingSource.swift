@@ -8,7 +8,14 @@ package protocol WriteStakingSource: OperationSource {
 
     /// The write of a new key, and then a write of each other kind that the load has, to be sent one after the other.
     /// Each number has keys of its own. Empty if the load has no such writes.
-    static func stakedWrites(_ number: Int, options: WorkloadOptions) -> [StakedWrite]
+    static func stakedWrites(_ number: Int, options: WorkloadOptions, with extras: [ExtraWrite]) -> [StakedWrite]
+}
+
+/// A kind of write that is staked although the load lacks it. A store may sync each kind in another way.
+package enum ExtraWrite: String, Sendable, Codable {
+    case delete
+    /// A cas that creates a key.
+    case create
 }
 
 /// The source of a lock service's load that can take locks beside that load.

@@ -85,6 +85,14 @@ struct DescribedSystem<ProvidedService: DescribedService>: ConfiguredSystem, Slo
     var usualMembers: Int { setup.file.nodes }
     var countsElections: Bool { setup.countsElections }
 
+    var extraWrites: [ExtraWrite]? {
+        if let lender = setup.lender {
+            return type(of: lender).operationKinds.contains("delete") ? [.delete, .create] : nil
+        }
+        guard setup.file.service == .store, setup.verbs.contains(.delete) else { return nil }
+        return setup.verbs.contains(.create) ? [.delete, .create] : [.delete]
+    }
+
     func hasLeader(among members: Int) -> Bool { setup.hasLeader(among: members) }
     func hasLinks(among members: Int) -> Bool { members > 1 }
     func advice(onElection milliseconds: Int) -> (product: String, text: String)? { nil }

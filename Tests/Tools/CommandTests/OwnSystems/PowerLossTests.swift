@@ -91,19 +91,24 @@ struct PowerLossTests {
         #expect(run.result.status == status, "\(run.result.testDescription)")
     }
 
-    @Test(
-        "a store that has deletes gets some, unless its cas then can't work",
-        arguments: [OwnSystem.Client.adapter, .http])
-    func deletes(client: OwnSystem.Client) async throws {
-        try await TemporaryFolder.with { folder in
-            try OwnSystem(client: client).text.write(
-                to: folder.appending(path: "mine.yaml"), atomically: true, encoding: .utf8)
-            let words = ["run", "mine.yaml", "--fault", "1s power-off all", "--dry-run", "--format", "json"]
-            let result = try await Command.run(words, in: folder)
-            #expect(
-                result.status == 0 && result.output.contains("delete") == (client == .adapter),
-                "\(result.testDescription)")
-        }
+    @Test("deletes are tested though the load has none", arguments: Tier.sample(1, of: ["lazy-deletes", "fsync"]))
+    func deletes(way: String) async throws {
+        let file = """
+            service: store
+            promise: linearizable
+            options: {way: \(way)}
+            nodes: 1
+            start: \(OwnSystem.python("durable.py"))
+            client:
+              http:
+                get: {path: /$KEY, missing: 404}
+                put: {method: PUT, path: /$KEY, body: $VALUE}
+                delete: {method: PUT, path: /$KEY, body: deleted}
+
+            """
+        let run = try await OwnSystem.run(
+            file, "--clients 2 --think 5ms --warm-up 0s --duration 4s --fault '200ms power-off all for 100ms'")
+        #expect(run.result.status == (way == "fsync" ? 0 : 4), "\(run.result.testDescription)")
     }
 
     @Test("a staked cas may miss a key whose writes have failed")

@@ -38,6 +38,8 @@ def append(line, is_new):
         os.pwritev(log, [line], end, os.RWF_DSYNC if way == "flagged" else 0)
     if way == "fsync" or (way == "skips" and next(writes) % 7) or (way in ("new-keys", "early-overwrites") and is_new):
         os.fdatasync(log)
+    elif way == "lazy-deletes" and not line.endswith(b" deleted\n"):
+        os.fsync(log)
     elif way == "other-file":
         os.fsync(other)
     elif way == "msync":
@@ -101,7 +103,7 @@ def handle(key, value, _):
             return handle_lock(key, *value.split())
         if value is not None:
             put(key, value)
-        return (200, data[key]) if key in data else (404, "")
+        return (404, "") if value is None and data.get(key, "deleted") == "deleted" else (200, data[key])
 
 
 serve((os.environ["HOST"], int(os.environ["PORT"])), handle)
