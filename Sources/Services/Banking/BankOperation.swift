@@ -84,3 +84,11 @@ extension BankOperation: MixedOperation {
     /// An audit needs no sync, and neither does an overdraft or the opening of an account that is open.
     package var writes: Bool { [.transfer, .local, .payout].contains(BankOperationKind(self)) }
 }
+
+extension BankOperation: SummedOperation {
+    package func withAmount(odd isOdd: Bool) -> BankOperation {
+        guard writes, case .transfer(let id, let from, let to, let count, let amount) = self else { return self }
+        let even = amount + amount % 2
+        return .transfer(id: id, from: from, to: to, count: count, amount: isOdd ? even - 1 : even)
+    }
+}

@@ -11,6 +11,23 @@ import Workload
 struct BankJudgeTests {
     enum Fault: CaseIterable { case none, lostTransfer, audit }
 
+    @Test("no transfer in doubt hides a lost one with an odd amount", arguments: [Int64(1), 2, 99, 100])
+    func oddAmounts(amount: Int64) throws {
+        var judge = BankJudge(
+            options: WorkloadOptions(mix: try OperationMix(parsing: "transfer"), keyCount: 2),
+            promise: TransactionPromise(atomicity: .atomic, isolation: .readUncommitted))
+        let lost = BankOperation.transfer(id: 1, from: 0, to: 1, amount: amount).withAmount(odd: true)
+        let reverse = BankOperation.transfer(id: 2, from: 1, to: 0, amount: amount).withAmount(odd: false)
+        let steps: [(BankOperation, Completion<BankResult>)] = [
+            (.open(first: 0, count: 2, balance: 1_000), .answered(.committed)), (lost, .answered(.committed)),
+            (reverse, .indeterminate(.timedOut)), (.balances(first: 0, count: 2), .answered(.values([1_000, 1_000]))),
+        ]
+        for (time, step) in zip(UInt64(1)..., steps) {
+            judge.record(client: 0, user: 0, note: step.0, completion: step.1, sent: 2 * time, received: 2 * time + 1)
+        }
+        #expect(judge.verdicts(budgetNanoseconds: .seconds(60))[0].verdict.isViolated)
+    }
+
     private static func run(_ fault: Fault, seed: UInt64, settles: Bool) throws -> (BankJudge, [JudgedProperty]) {
         let accounts = 5
         var judge = BankJudge(

@@ -52,6 +52,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     private let answerSource: AnswerSource
     /// Whether an operation is kept until it has ended, because it may have to wait or to be sent again.
     private let keepsOperations: Bool
+    private let marksAmounts: Bool
     /// The users of a client lie together, because their answers come together. They are then loaded ahead.
     private var work: OwnedArray<Work>
     /// Each user's place in `work`.
@@ -104,6 +105,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         pending = ContiguousArray(repeating: Pending(), count: clients.count * plan.inFlight)
         self.promise = promise
         keepsOperations = plan.retry != nil || plan.strikesClients || plan.losesPower
+        marksAmounts = plan.losesPower && Operation.self is any SummedOperation.Type
         judged =
             seat.history as? ServiceHistory
             ?? ServiceHistory(
@@ -176,10 +178,20 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
             pending[user].kept = (copy operation, note)
             if session.holdsBack(user, kind: kind, at: now) { return }
             if session.blackout != nil, session.holdsInBlackout(user, kind: kind, operation: copy operation) { return }
+            if marksAmounts { return sendMarked(consume operation, kind: kind, by: user, at: now, in: session) }
         }
         session.load.noteSent(by: user, kind: kind, at: now)
         work[Int(places[user])].note = note
         invoke(session.load.users[user].client, OperationID(UInt64(user)), consume operation, now)
+    }
+
+    /// Only the writes of a ``Blackout`` have odd amounts, so no other write can hide the loss of one.
+    @inline(never)
+    private func sendMarked(_ drawn: Operation, kind: Int, by user: Int, at now: UInt64, in session: LoadSession) {
+        let marked = (drawn as? any SummedOperation)?.withAmount(odd: session.blackout != nil) as? Operation ?? drawn
+        session.load.noteSent(by: user, kind: kind, at: now)
+        work[Int(places[user])].note = ProvidedService.note(of: marked)
+        invoke(session.load.users[user].client, OperationID(UInt64(user)), marked, now)
     }
 
     @inline(never)

@@ -50,3 +50,9 @@ package protocol RewritingSource: OperationSource {
 package protocol MixedOperation {
     var writes: Bool { get }
 }
+
+/// A write that shows only in a sum, where a write without an answer could make up for its loss.
+package protocol SummedOperation {
+    /// The same write with an odd or an even amount. No even amounts add up to an odd one.
+    func withAmount(odd isOdd: Bool) -> Self
+}
