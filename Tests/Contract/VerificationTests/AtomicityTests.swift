@@ -34,6 +34,13 @@ struct AtomicityTests {
             homes: [0, 0, 1, 1], logsHoldVotes: true)
     }
 
+    @Test("a lost transfer is named by its own amount, beside a huge one in doubt")
+    func smallerDifference() {
+        let transfers = [Self.transfer(1, 0, 1, 40, .committed), Self.transfer(2, 0, 1, 1 << 32, .indeterminate)]
+        let history = BankHistory(initialBalances: [100, 100], finalBalances: [100, 100], transfers: transfers)
+        #expect(AtomicityChecker.check(history).counterexample?.summary.contains("40 from") == true)
+    }
+
     struct Fault: Sendable, CustomTestStringConvertible {
         var name: String
         var plant: @Sendable (inout BankHistory) -> Void

@@ -61,7 +61,10 @@ struct BalanceExplanation {
             } else if touching[account].count == 1 {
                 let index = touching[account][0]
                 let transfer = open[index]
-                if missing[account] != 0 { apply(transfer) }
+                var effect: Int64 = 0
+                transfer.forEachChange { if $0 == account { effect &+= $1 } }
+                // If neither outcome fits, the violation names the smaller difference.
+                if (missing[account] &- effect).magnitude < missing[account].magnitude { apply(transfer) }
                 transfer.forEachChange { end, _ in
                     touching[end].removeAll { $0 == index }
                     queue.append(end)
