@@ -62,6 +62,15 @@ struct WriteTrailTests {
         #expect(ends[3] > 20)
     }
 
+    @Test("writes that nobody reads are no evidence")
+    func unread() {
+        var writes = Self.writes
+        writes.areRead = false
+        var evidence = SyncEvidence()
+        evidence.add(WriteTrail(writes, members: 1, after: evidence, seed: 0))
+        #expect(evidence.gap?.contains("--key-count") == true)
+    }
+
     @Test("overlaps that fail are no evidence")
     func failedOverlaps() {
         var trail = WriteTrail(BlackoutWrites(kinds: ["a write"]), members: 1, after: SyncEvidence(), seed: 0)

@@ -11,6 +11,8 @@ protocol AnyServiceSession: AnyObject {
     var firstScriptClient: Int { get set }
     var doubtingJudge: (any DoubtingJudge)? { get }
     var latestTries: WaveOfTries { get }
+    /// Whether the final reads cover all that a ``Blackout`` may write.
+    var readsWritesOfBlackout: Bool { get }
     /// Nil unless this generator sends second tries to several nodes.
     var raceReach: RaceReach? { get }
     /// Sends the second tries through the session's ``RivalClients``.

@@ -23,6 +23,9 @@ package struct BlackoutWrites: Sendable, Codable {
     /// The kinds that take turns, as in "a cas".
     package let kinds: [String]
     package var most = 200
+    /// False if they are the users' own, and the load has more than ``mostKeys``.
+    package var areRead = true
+    package static let mostKeys = 1_000_000
 
     package init(kinds: [String]) { self.kinds = kinds }
 }
@@ -51,7 +54,10 @@ extension LoadSession {
         guard blackout != nil, share.generator == 0 else { return nil }
         if let stakes { return stakes.blackoutWrites }
         // A user's hold of a lock is too short to show its loss.
-        return load.recorder.kinds.contains(where: \.isFollowUp) ? nil : BlackoutWrites(kinds: ["a write"])
+        guard !load.recorder.kinds.contains(where: \.isFollowUp) else { return nil }
+        var writes = BlackoutWrites(kinds: ["a write"])
+        writes.areRead = service.readsWritesOfBlackout
+        return writes
     }
 
     /// The users whose operations are still under way, although they are to wait.

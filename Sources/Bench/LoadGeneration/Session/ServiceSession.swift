@@ -293,10 +293,14 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     }
 
     /// Without stakes, the last write before a loss of power may be to any key, and the epilogue reads only some.
+    private var mustReadAllKeys: Bool {
+        plan.losesPower && stakedWrites == nil && ProvidedService.Source.self is any RewritingSource.Type
+    }
+
+    var readsWritesOfBlackout: Bool { !mustReadAllKeys || plan.workload.keyCount <= BlackoutWrites.mostKeys }
+
     private var readsAfterBlackout: [Operation] {
-        let isNeeded = plan.losesPower && stakedWrites == nil && ProvidedService.Source.self is any RewritingSource.Type
-        return isNeeded && plan.workload.keyCount <= 1_000_000
-            ? ProvidedService.Source.pins(options: plan.workload) : []
+        mustReadAllKeys && readsWritesOfBlackout ? ProvidedService.Source.pins(options: plan.workload) : []
     }
 
     func prepare(_ part: ScriptRunner.Part) -> Int {

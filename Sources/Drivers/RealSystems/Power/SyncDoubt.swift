@@ -1,3 +1,4 @@
+import LoadGeneration
 import UserText
 
 /// A sign that a write wasn't durable at its answer. Sound stores show such signs too, so only a loss of power at that
@@ -29,9 +30,11 @@ struct SyncEvidence {
     private(set) var untested: Set<SyncDoubt> = []
     /// The kind of a write that has ended a trail because nothing was synced for it.
     private(set) var unsyncedKind: String?
+    private var areWritesRead = true
 
     mutating func add(_ trail: WriteTrail) {
         losses += 1
+        areWritesRead = trail.writes.areRead
         writes += trail.count
         if trail.isComplete { isComplete = true }
         tested.formUnion(trail.testedDoubts)
@@ -42,7 +45,11 @@ struct SyncEvidence {
     /// Why those losses don't justify a pass; nil if they do, or if there were none.
     var gap: String? {
         guard losses > 0 else { return nil }
-        // Other writes may hide its loss, as a bank's transfers in doubt can.
+        guard areWritesRead else {
+            return
+                "not all keys were read after the loss of power; use a --key-count of at most \(BlackoutWrites.mostKeys)"
+        }
+        // A later write may have hidden its loss.
         if let unsyncedKind { return "\(unsyncedKind) was answered without a sync, though no read has shown a loss" }
         guard isComplete else {
             return "too few writes were answered just before all nodes lost power, so their syncs weren't tested"

@@ -33,7 +33,7 @@ struct WriteTrail {
     /// The time after which it ends in any case, as a multiple of the usual time.
     private static let longest = 10.0
 
-    private let writes: BlackoutWrites
+    let writes: BlackoutWrites
     private let members: Int
     private let earlier: SyncEvidence
     /// The kind that ends it if all look alike. A bug may show in no file.
