@@ -62,7 +62,7 @@ final class StakedLocks: Stakes {
         switch role {
         case .alone: takeOrWithdraw(then: done)
         case .leading: take(by: clientOfBlackout, then: done)
-        case .overlapping: take(by: clientOfBlackout + plan.nodes, then: done)
+        case .overlapping: take(by: plan.client(beside: clientOfBlackout, turn: all.count), then: done)
         }
         return 0
     }

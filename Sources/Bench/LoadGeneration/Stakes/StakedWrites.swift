@@ -38,7 +38,7 @@ final class StakedWrites<Operation>: Stakes {
     /// The number of its latest write, unless that has been answered.
     private var unanswered: Int?
     private let send: Send
-    private let nodes: Int
+    private let plan: PlannedTrial
     private let waitNanoseconds: UInt64
     /// The time until which the next fault waits for the latest write; 0 once that has ended.
     private var deadline: UInt64 = 0
@@ -56,7 +56,7 @@ final class StakedWrites<Operation>: Stakes {
         placed = [first]
         self.probes = probes
         self.send = send
-        nodes = plan.nodes
+        self.plan = plan
         waitNanoseconds = .milliseconds(20) + 4 * plan.paceOfSurroundings.nanoseconds
     }
 
@@ -102,10 +102,8 @@ final class StakedWrites<Operation>: Stakes {
         }
         seriesOfBlackouts += 1
         placed.append(next)
-        // Other clients of the same node make the overlapping writes.
-        send(next.write, failures + (role == .overlapping ? nodes * (1 + seriesCount % 2) : 0)) {
-            done($0 ? .written : .prepared)
-        }
+        let client = role == .overlapping ? plan.client(beside: failures, turn: seriesCount) : failures
+        send(next.write, client) { done($0 ? .written : .prepared) }
         return 0
     }
 

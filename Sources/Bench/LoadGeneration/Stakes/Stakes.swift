@@ -1,3 +1,5 @@
+import Records
+
 /// Puts a service's promise at stake before each fault, beside the load. It is confined to the load's loop.
 protocol Stakes: AnyObject {
     /// Prepares for a fault, by its position in the plan.
@@ -22,4 +24,16 @@ protocol Stakes: AnyObject {
 
     /// The faults across which a lock was held, and then asked for by another user; nil for a service without locks.
     var heldAcross: Set<Int>? { get }
+}
+
+extension PlannedTrial {
+    /// Another client of the first generator, at the same node if possible. One client may send only a request at a time.
+    func client(beside first: Int, turn: Int) -> Int {
+        let count = max(1, clients / generators)
+        let own = first % count
+        let others = (0..<count).filter { $0 != own }
+        let near = others.filter { $0 % nodes == own % nodes }
+        let choices = near.isEmpty ? others : near
+        return choices.isEmpty ? own : choices[turn % choices.count]
+    }
 }

@@ -85,7 +85,9 @@ struct WriteFollower {
         wait(upTo: 10 * power.stepNanoseconds) { !power.waitingMembers(among: struck).isEmpty }
         wait(upTo: moment) { power.waitingMembers(among: struck) == struck }
         if load.step == .underWay {
-            for member in power.waitingMembers(among: struck) { try cluster.imageSyncs(of: member, power) }
+            let waiting = power.waitingMembers(among: struck)
+            guard !waiting.isEmpty else { return nil }
+            for member in waiting { try cluster.imageSyncs(of: member, power) }
             marks = markFolders()
             _ = load.write(.overlapping)
             // With a further write, the next sync has a batch.

@@ -2,11 +2,23 @@ import ProtocolKit
 import Records
 import Testing
 import Tier
+import Workload
 
 @testable import LoadGeneration
 
 @Suite("A lock that is staked on a fault", .takingTurns)
 struct StakedLockTests {
+    @Test("an overlapping request has another client, at the same node if there is one")
+    func otherClient() throws {
+        var plan = PlannedTrial(
+            variant: "any", subject: .cluster, family: .locks, nodes: 3,
+            workload: WorkloadOptions(mix: try OperationMix(parsing: "acquire")))
+        for (clients, others) in [(1, [0, 0]), (3, [1, 2]), (4, [3, 3]), (8, [3, 6])] {
+            plan.clients = clients
+            #expect([0, 1].map { plan.client(beside: 0, turn: $0) } == others)
+        }
+    }
+
     /// A lock server in virtual time. Each request takes a millisecond, and a waiter asks again as often.
     private final class Server {
         var now: UInt64 = 0
