@@ -117,6 +117,14 @@ struct FaultScheduleTests {
         #expect(cluster.applied == ["40 pause c7", "140 resume c7"])
     }
 
+    @Test("the window's end spares no node of a loss of power that has begun")
+    func lateLoss() throws {
+        cluster.applyTime = 3_000
+        cluster.diesAt = 0
+        let records = try run("0s power-off 0; 0s power-off 1; 1s restart 0")
+        #expect(records.map { $0.failure == nil } == [true, true, false])
+    }
+
     @Test("a cut is recorded when it is in force, and a kill when it begins")
     func times() throws {
         cluster.applyTime = 300

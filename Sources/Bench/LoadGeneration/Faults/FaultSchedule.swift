@@ -102,7 +102,7 @@ package struct FaultSchedule {
         pollCatchUps(target)
         pollDeaths(target)
         var found = found
-        while let next = left.first, isDue(target), found != nil || !target.isOver {
+        while let next = left.first, isDue(target), found != nil || completesLatest(next) || !target.isOver {
             if next.command != nil {
                 target.prepare(forFault: records.count)
                 run(left.removeFirst(), target)
@@ -140,6 +140,11 @@ package struct FaultSchedule {
         guard followsEvents, left.isEmpty, isDue(target) else { return }
         if active.resolver.roles.hasLeader { _ = cues.leader(among: active.running(in: target), target) }
         isComplete = true
+    }
+
+    /// The window's end must not spare some nodes of a fault that has struck others.
+    private func completesLatest(_ fault: TimedFault) -> Bool {
+        fault.form?.powerLoss != nil && latest?.fault.strikesTogether(with: fault) == true
     }
 
     /// Returns false if no node leads, or the letter's node is stopped. That node needs its letter to run again.

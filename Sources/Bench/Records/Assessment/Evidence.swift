@@ -137,6 +137,8 @@ struct Evidence {
         guard load.finalReads != .answered, block.needsFinalReads else { return nil }
         guard !record.isInterrupted || record.allOperations.servedShare < 1 else { return nil }
         if load.finalReads == .unanswered {
+            // A restart may have been planned.
+            if load.isShortOfNodes, let missedFault { return missedFault }
             return "reads after the load stayed unanswered, so acknowledged writes may be lost"
                 + (load.isShortOfNodes ? "; restart the killed nodes to test that" : "")
         }
