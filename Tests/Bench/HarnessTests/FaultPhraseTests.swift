@@ -32,6 +32,10 @@ struct FaultPhraseTests {
             ("1s power-off 1 for 1s torn", "1 power-off 1 torn; 2 restart 1"),
             ("1s partition leader | rest; 2s one-way 1 -> 2", "1 partition 0|rest; 2 one-way 1>2"),
             ("1s kill n1 for 1s; 3s one-way n0>n1,n2", "1 kill 1; 2 restart 1; 3 one-way 0>1,2"),
+            ("1s partition n0|n1,n2 for 1s; 3s partition rest|1", "1 partition 0|rest; 2 heal; 3 partition 1|rest"),
+            ("1s partition leader|followers; 2s loss 10%", "1 partition 0|rest; 2 loss 0.1"),
+            ("1s kill 1; 2s kill all; 3s restart", "1 kill 1; 2 kill 0; 2 kill 2; 3 restart 0; 3 restart 2"),
+            ("1s kill follower; 2s pause all for 1s", "1 kill 1; 2 pause 0; 2 pause 2; 3 resume 2; 3 resume 0"),
             ("1s kill holder for 1s", "1 kill c0; 2 restart c0"),
         ])
     func expanded(script: String, faults: String) throws { #expect(try written(script) == faults) }
@@ -46,6 +50,9 @@ struct FaultPhraseTests {
 
     @Test(
         "a fault without a meaning is refused",
-        arguments: ["1s kill 0,", "1s heal for 1s", "1s kill 0 for ever", "1s kill former-leader", "1s kill rest"])
+        arguments: [
+            "1s kill 0,", "1s heal for 1s", "1s kill 0 for ever", "1s kill former-leader", "1s kill rest",
+            "1s partition 0|1", "1s partition 0,1|1,2",
+        ])
     func refused(script: String) { #expect(throws: FaultTextError.self) { try written(script) } }
 }

@@ -30,24 +30,32 @@ package struct FaultListing: Codable, Sendable {
             TextTable(header: ["  fault", "what happens"], rows: entries.map { ["  \($0.fault)", $0.meaning] }).text
         }
         return """
-            In runs, --fault '2s kill leader', and in simulations. Nodes have numbers from 0,
-            and clients are c0, c1 and so on. A role can stand for a node: leader, follower,
-            coordinator, participant or acceptor, if the system has it. It means a node that
-            has the role at the fault's time; after restart and resume, the one that had it.
-            In runs, 'pause holder' pauses the next client that renews or releases a lock.
-            A system file also takes 'kill holder'.
-            'kill 0,1', 'kill all' and 'kill followers' strike several nodes, and so do pause,
-            power-off, wipe and their endings. In 'one-way leader>rest', rest is all others.
-            former-leader is the node that led when a fault last struck the leader.
-            '1s kill leader for 1s' ends a fault after that time.
-            'every 5s kill leader for 1s' repeats a fault, and ends each occurrence.
-            In runs, faults can also follow each other: '+1s heal' comes 1s after the fault
-            before it. 'served+50ms kill leader' first waits until a write is answered,
-            'elected' for a new leader, and 'up' until restarted nodes take connections.
-            The letters A, B and so on stand for nodes; 'where A leads' gives A to the leader.
-            In runs, '10s run: COMMAND' runs your own command, which finds the leader's
-            address in $COORDBENCH_LEADER. Real systems and system files also take 'wipe'.
-            coordbench's own algorithms take it with --durability synced.
+            Give a time and a fault, as in --fault '2s kill leader'.
+
+            Whom it strikes:
+              0, n0, c1            a node, or a client
+              leader, follower     a node with that role; after restart and resume, the one that had it
+              coordinator          the same, as are participant and acceptor
+              former-leader        the node that led when a fault last struck the leader
+              0,1  all  followers  several nodes, for kill, pause, power-off, wipe and their endings
+              rest                 all others, in a partition or one-way
+              holder               the next client that renews or releases a lock, for pause;
+                                   a system file also takes kill
+              A, B                 any nodes; 'where A leads' gives A to the leader
+
+            When it strikes:
+              1s kill 0 for 2s        after 1s, and ends 2s later
+              every 5s kill 0 for 1s  again and again
+              +1s heal                1s after the fault before it
+              served+50ms kill 0      50ms after a write is answered; 'elected' waits for a new
+                                      leader, and 'up' until restarted nodes take connections
+
+            The last two forms and holder are for runs only. So is '10s run: COMMAND',
+            whose command finds the leader's address in $COORDBENCH_LEADER.
+
+            Real systems and system files take kill, power-off, wipe, pause, partition,
+            one-way, delay and slow disk. On sockets, coordbench's own algorithms take
+            wipe with --durability synced, and these:
 
             \(table(faults.filter(\.isForRuns)))
             In simulations only, as in 'run --runtime simulator --fault "1s loss 0.1"':

@@ -26,16 +26,39 @@ package struct FaultExpansion {
             return group.count > 1 ? group.map { "restart \($0)" } : [phrase.text]
         }
         guard nodes != nil || !phrase.needsNodeCount else { throw FaultTextError(phrase.text, "it needs --nodes here") }
+        try phrase.checkSides(among: nodes)
         var targets = phrase.targets(among: nodes ?? 0)
         switch Fault(stored: phrase.firstText) {
         case .restart: Self.end(&targets, of: phrase, among: &down)
         case .resume: Self.end(&targets, of: phrase, among: &paused)
-        case .pause: paused.append(targets)
+        case .pause:
+            Self.spare(down + paused, among: &targets, of: phrase)
+            paused.append(targets)
         case .syncError, .diskFull, .lostSuffix, .tornWrite:
             down.append(phrase.text.split(separator: " ").suffix(1).map(String.init))
-        case let form: if form?.killedNode != nil { down.append(targets) }
+        case let form? where form.killedNode != nil:
+            Self.spare(down, among: &targets, of: phrase)
+            down.append(targets)
+            endPauses(of: targets, areAll: phrase.targets == [FaultPhrase.all])
+        default: break
         }
-        return targets.isEmpty ? [phrase.text] : targets.map(phrase.text(for:))
+        return targets.isEmpty ? [phrase.firstText] : targets.map(phrase.text(for:))
+    }
+
+    private mutating func endPauses(of killed: [String], areAll: Bool) {
+        let left = paused.map { $0.filter { !areAll && (Int($0) == nil || !killed.contains($0)) } }
+        paused = left.filter { !$0.isEmpty }
+    }
+
+    /// `all` leaves out the nodes that are struck already. Those that roles have named are known only in the run.
+    private static func spare(_ struck: [[String]], among targets: inout [String], of phrase: FaultPhrase) {
+        let names = struck.flatMap(\.self)
+        guard phrase.targets == [FaultPhrase.all], names.count < targets.count else { return }
+        if names.allSatisfy(targets.contains) {
+            targets.removeAll(where: names.contains)
+        } else {
+            targets = Array(repeating: FaultResolver.other, count: targets.count - names.count)
+        }
     }
 
     /// After `restart` and `resume`, `all` means the nodes that need it.

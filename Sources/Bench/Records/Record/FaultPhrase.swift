@@ -4,6 +4,7 @@ import UserText
 /// A fault as people write it: it may name several nodes, and say how long it lasts. `kill 0,1 for 1s` is four faults.
 struct FaultPhrase {
     static let all = "all"
+    private static let rest = "rest"
     private static let followers = "followers"
     private static let verbsForSeveral = ["kill", "restart", "pause", "resume", "wipe", "power-off"]
 
@@ -78,7 +79,26 @@ struct FaultPhrase {
 
     /// The fault of one target.
     func text(for target: String) -> String {
-        targets.isEmpty ? text : ([verb, target] + words.dropFirst(2)).joined(separator: " ")
+        if let sides { return "partition \(sides.first)|\(Self.rest)" }
+        return targets.isEmpty ? text : ([verb, target] + words.dropFirst(2)).joined(separator: " ")
+    }
+
+    /// The sides of a partition. If one stands for all others, it is the second.
+    private var sides: (first: String, second: String)? {
+        guard verb == "partition", words.count == 2 else { return nil }
+        let parts = words[1].split(separator: "|", omittingEmptySubsequences: false).map(String.init)
+        guard parts.count == 2 else { return nil }
+        return [Self.rest, Self.followers].contains(parts[0]) ? (parts[1], parts[0]) : (parts[0], parts[1])
+    }
+
+    /// Refuses a partition whose second side isn't all that the first lacks.
+    func checkSides(among nodes: Int?) throws(FaultTextError) {
+        guard let sides, sides.second != Self.rest, sides != (ClusterRoles.leader, Self.followers) else { return }
+        let names = "\(sides.first),\(sides.second)".split(separator: ",").map(String.init)
+        let members = names.filter { $0.first != "c" || Int($0.dropFirst()) == nil }
+        guard let nodes, Set(names).count == names.count, Set(members) == Set((0..<nodes).map { "\($0)" }) else {
+            throw FaultTextError(text, "name each node on one side, or write '\(firstText)'")
+        }
     }
 
     /// The first of the faults that it stands for.

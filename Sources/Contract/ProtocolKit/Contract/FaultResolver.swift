@@ -19,6 +19,8 @@ package struct FaultResolver: Sendable {
 
     /// The node that led when a fault last struck the leader.
     package static let formerLeader = "former-leader"
+    /// Any node that the fault can still strike.
+    package static let other = "other"
     /// One side of `one-way`: all nodes that aren't on the other.
     private static let rest = (name: "rest", placeholder: NodeID(.max))
 
@@ -133,10 +135,16 @@ package struct FaultResolver: Sendable {
         }
     }
 
+    private func otherNode(for form: Fault) -> NodeID? {
+        if let hits = hits(endedBy: form) { return hits.last?.node }
+        return nodes.first(where: isRunning) ?? paused.last?.node
+    }
+
     private func node(
         of name: String, in text: String, _ form: Fault, leader: NodeID?, except taken: [NodeID]
     ) throws(FaultTextError) -> NodeID {
         if name == Self.rest.name, case .oneWay = form, nodes.count > 1 { return Self.rest.placeholder }
+        if name == Self.other, let node = otherNode(for: form) { return node }
         if name == Self.formerLeader {
             guard let struckLeader else { throw FaultTextError(text, "no earlier fault has struck the leader") }
             return struckLeader

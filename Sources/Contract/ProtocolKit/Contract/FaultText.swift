@@ -223,7 +223,8 @@ private struct FaultReader {
     }
 
     func probability(_ word: Substring) throws(FaultTextError) -> Double {
-        guard let chance = Double(word), (0...1).contains(chance) else {
+        let given = word.last == "%" ? Double(word.dropLast()).map { $0 / 100 } : Double(word)
+        guard let chance = given, (0...1).contains(chance) else {
             throw FaultTextError(text, "a probability from 0 to 1 is needed, as in '\(example)'")
         }
         return chance
