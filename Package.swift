@@ -508,7 +508,8 @@ let package = Package(
             exclude: [
                 "first_screen.py", "Lies/products", "Lies/small_bank.py", "OwnSystems/replicas.py",
                 "OwnSystems/store.py", "OwnSystems/dirty.py", "OwnSystems/durable.py", "OwnSystems/forwarder.py",
-                "OwnSystems/libraries.py", "OwnSystems/small_http.py",
+                "OwnSystems/libraries.py", "OwnSystems/small_http.py", "OwnSystems/checkpoints.py",
+                "OwnSystems/synced_cluster.py",
                 "RealSystems/bystander.py", "RealSystems/slow_link.py", "RealSystems/small_store.py",
                 "RealSystems/split_brain.py",
             ], swiftSettings: tests),

@@ -155,6 +155,9 @@ static inline int cseccomp_release(int listener, uint64_t id) {
     return ioctl(listener, SECCOMP_IOCTL_NOTIF_SEND, &answer);
 }
 
+// Fails with ENOENT once the thread of a call has been interrupted or has ended.
+static inline int cseccomp_check(int listener, uint64_t id) { return ioctl(listener, SECCOMP_IOCTL_NOTIF_ID_VALID, &id); }
+
 // Ends a call that waits with an error number, or with 0, and doesn't carry it out.
 static inline int cseccomp_answer(int listener, uint64_t id, int error) {
     struct seccomp_notif_resp answer = {.id = id, .error = -error};

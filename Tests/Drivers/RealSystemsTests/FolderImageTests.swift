@@ -96,45 +96,6 @@ final class FolderImageTests {
         #expect(read("log") == "01cd4567" + String(repeating: "\0", count: 1 << 20 - 8))
     }
 
-    @Test("a new file has data only if a sync may have covered it")
-    func unsynced() throws {
-        var ledger = SyncLedger(since: SyncLedger.now - 1_000_000_000)
-        for name in ["synced", "snapshot"] { try write("new", to: name) }
-        ledger.note(syncOf: id("synced"), at: SyncLedger.now)
-        try FolderImage(of: folder, keeping: [], after: ledger).restore()
-        #expect(["synced", "snapshot"].map(read) == ["new", ""])
-    }
-
-    @Test("an old file loses the load's changes, unless a sync may have covered it", arguments: [false, true])
-    func base(syncsAll: Bool) throws {
-        let names = ["synced", "once-kept", "checkpoint"]
-        for name in names { try write("old", to: name) }
-        var ledger = SyncLedger(since: SyncLedger.now)
-        let base = try FolderImage(baseOf: folder, keeping: [id("once-kept")])
-        for name in names { try write("new", to: name) }
-        ledger.note(syncOf: nil, at: SyncLedger.now, oldFiles: syncsAll ? nil : [id("synced")])
-        let image = try FolderImage(of: folder, keeping: [], after: ledger, since: base)
-        base.discard()
-        try image.restore()
-        #expect(names.map(read) == ["new", "new", syncsAll ? "new" : "old"])
-    }
-
-    @Test("a file counts as synced if it is older than the ledger, than a sync of all files, or than 30 s")
-    func ledger() {
-        let second = 1_000_000_000
-        let file = id("")
-        var ledger = SyncLedger(since: 10 * second)
-        let unsynced = { (ledger: SyncLedger, now: Int) in
-            [9, 11, 21, 31].filter { ledger.isUnsynced(file, bornAt: $0 * second, at: now * second) }
-        }
-        #expect(unsynced(ledger, 35) == [11, 21, 31])
-        #expect(unsynced(ledger, 45) == [21, 31])
-        ledger.note(syncOf: file, at: 15 * second)
-        #expect(unsynced(ledger, 35) == [21, 31])
-        ledger.note(syncOf: nil, at: 20 * second)
-        #expect(unsynced(ledger, 35) == [31])
-    }
-
     @Test("a sync counts for a request only if its file was written to after that request")
     func changes() throws {
         let names = ["sound", "early", "both", "idle", "kept"]

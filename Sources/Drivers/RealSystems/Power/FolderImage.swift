@@ -39,8 +39,7 @@ struct FolderImage: Sendable {
     /// The folder at the time of the latest sync.
     private(set) var listing = FolderListing()
     private(set) var generation = 0
-    var copy: String { "\(folder).\(name)\(generation)" }
-    private var name = "image"
+    var copy: String { "\(folder).image\(generation)" }
     /// When all data was last taken for durable, in nanoseconds since 1970.
     private var wholeTime = SyncLedger.now
     /// The files of the copy, with their paths within it. A new file may get the ID of an old one, but not its birth.
@@ -51,12 +50,10 @@ struct FolderImage: Sendable {
     private var entries = 0
     private var bytes = 0
 
-    /// Takes all that the folder has now for durable, except the data of files that the ledger knows to be unsynced.
-    ///
-    /// - Parameter base: the folder when that ledger began.
+    /// - Parameter remains: tells what is durable of each file that isn't kept.
     init(
-        of folder: String, keeping kept: Set<FileID>, after ledger: SyncLedger? = nil, since base: FolderImage? = nil,
-        within bounds: Bounds = Bounds()
+        of folder: String, keeping kept: Set<FileID>,
+        within bounds: Bounds = Bounds(), remains: (SeenFile) -> SyncLedger.Remains = { _ in .all }
     ) throws {
         self.folder = folder
         self.kept = kept
@@ -64,27 +61,13 @@ struct FolderImage: Sendable {
         guard !Self.isMountedSynchronously(folder) else {
             throw DeploymentError("power-off needs a file system that isn't mounted with 'sync' or 'dirsync'")
         }
-        let now = wholeTime
-        try build { id, birth in
-            if let base, let old = base.copied[id], birth != 0, old.birth == birth,
-                ledger?.hasNoSync(of: id, at: now) == true
-            {
-                return .earlier(path: base.copy + old.path, old.version)
+        try build { file in
+            switch remains(file) {
+            case .all, .untold: .present
+            case .nothing: .empty
+            case .copy(let path, let stamp): .earlier(path: path, Version(generation: 0, stamp: stamp))
+            case .start(let stamp): .start(stamp)
             }
-            return ledger?.isUnsynced(id, bornAt: birth, at: now) == true ? .empty : .present
-        }
-    }
-
-    /// Copies the folder of a member that runs, and leaves out the files that change meanwhile.
-    init(baseOf folder: String, keeping kept: Set<FileID>) throws {
-        self.folder = folder
-        self.kept = kept
-        bounds = Bounds(bytes: 512 << 20)
-        name = "base"
-        try build { _, _ in .present }
-        let later = FolderListing(of: folder)
-        copied = copied.filter { id, file in
-            later.names[file.path] == id && later.files[id]?.stamp == file.version?.stamp
         }
     }
 
@@ -96,6 +79,8 @@ struct FolderImage: Sendable {
         case present
         case earlier(path: String, Version?)
         case empty
+        /// The present file, cut to an earlier size.
+        case start(FolderListing.Stamp)
         /// Some bytes from the present file, and the others from an earlier copy if there is one.
         case parts(Set<Range<Int>>, over: String?)
     }
@@ -108,7 +93,9 @@ struct FolderImage: Sendable {
         next.generation += 1
         next.everSynced = everSynced.union(synced)
         if synced.isAll { next.wholeTime = SyncLedger.now }
-        try next.build { id, birth in
+        try next.build { file in
+            let id = file.identity.id
+            let birth = file.identity.birth
             if synced.isAll || synced.files.contains(id) { return .present }
             if let known = copied[id], known.birth == birth {
                 let earlier = copy + known.path
@@ -122,7 +109,7 @@ struct FolderImage: Sendable {
         return next
     }
 
-    private mutating func build(_ content: (FileID, _ birth: Int) -> Content) throws {
+    private mutating func build(_ content: (SeenFile) -> Content) throws {
         copied = [:]
         listing = FolderListing()
         entries = 0
@@ -135,7 +122,7 @@ struct FolderImage: Sendable {
         }
     }
 
-    private mutating func add(_ path: String, _ content: (FileID, Int) -> Content, _ patience: Patience) throws {
+    private mutating func add(_ path: String, _ content: (SeenFile) -> Content, _ patience: Patience) throws {
         let source = folder + path
         let target = copy + path
         var facts = stat()
@@ -150,9 +137,13 @@ struct FolderImage: Sendable {
             for name in AtomicFile.names(in: source) { try add("\(path)/\(name)", content, patience) }
         case S_IFREG where !kept.contains(FileID(facts)):
             if let first = copied[FileID(facts)] { return try require(link(copy + first.path, target), path) }
-            let birth = cfiles_birth(source)
-            copied[FileID(facts)] = (path, birth, Version(generation: generation, stamp: .init(facts)))
-            switch content(FileID(facts), birth) {
+            let file = SeenFile(source, facts)
+            copied[FileID(facts)] = (path, file.identity.birth, Version(generation: generation, stamp: file.stamp))
+            switch content(file) {
+            case .start(let stamp):
+                copied[FileID(facts)]?.version = Version(generation: generation, stamp: stamp)
+                try require(cfiles_copy_data(source, target), path)
+                try require(truncate(target, stamp.size), path)
             case .present: try require(cfiles_copy_data(source, target), path)
             case .parts(let ranges, let earlier):
                 try require(earlier.map { link($0, target) } ?? mknod(target, S_IFREG | 0o600, 0), path)

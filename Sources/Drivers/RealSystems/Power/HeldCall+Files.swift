@@ -3,10 +3,35 @@ import Glibc
 import Records
 
 extension HeldCall {
+    var descriptorLink: String { "/proc/\(facts.thread)/fd/\(facts.descriptor)" }
+
     /// The file of its descriptor; nil if that can't be told.
     var file: FolderImage.FileID? {
         var found = stat()
-        return stat("/proc/\(facts.thread)/fd/\(facts.descriptor)", &found) == 0 ? FolderImage.FileID(found) : nil
+        return stat(descriptorLink, &found) == 0 ? FolderImage.FileID(found) : nil
+    }
+
+    /// The parts of files that lie in the pages of an `msync`; nil if one of the files can't be told.
+    var mappedParts: [(file: SeenFile, range: Range<Int>)]? {
+        guard let maps = try? AtomicFile.read("/proc/\(facts.thread)/maps"),
+            let start = Int(exactly: facts.address), facts.length < 1 << 56, start < 1 << 56
+        else { return nil }
+        let page = sysconf(Int32(_SC_PAGESIZE))
+        let pages = start..<start + (Int(facts.length) + page - 1) / page * page
+        var parts: [(file: SeenFile, range: Range<Int>)] = []
+        for line in String(decoding: maps, as: UTF8.self).split(separator: "\n") {
+            // The addresses, the rights, the offset, the device, the inode and the path.
+            let fields = line.split(separator: " ", maxSplits: 5)
+            let ends = fields[0].split(separator: "-").compactMap { Int($0, radix: 16) }
+            guard ends.count == 2, pages.overlaps(ends[0]..<ends[1]) else { continue }
+            guard fields.count == 6, let offset = Int(fields[2], radix: 16) else { return nil }
+            let path = "/proc/\(facts.thread)/root\(fields[5].drop { $0 == " " })"
+            guard let file = SeenFile(at: path), file.identity.id.inode == ino_t(fields[4]) else { return nil }
+            let covered = pages.clamped(to: ends[0]..<ends[1])
+            let first = offset + covered.lowerBound - ends[0]
+            parts.append((file, first..<first + covered.count))
+        }
+        return parts.isEmpty ? nil : parts
     }
 
     /// Whether it is the same sync as an earlier call.

@@ -8,27 +8,6 @@ import Records
 import UserText
 
 extension ManagedCluster {
-    /// Copies the members' folders before the load, so that a file that is never synced can lose all its changes.
-    func beginToFollowSyncs() {
-        guard let power, power.seesAllSyncs else { return }
-        power.beginLedgers(of: layout.members)
-        for member in layout.members {
-            // A file may go during the copy. The fault itself reports a lasting obstacle.
-            let base = (try? copyBase(of: member, power)) ?? (try? copyBase(of: member, power))
-            power.state.update { $0.bases[member] = base }
-        }
-    }
-
-    private func copyBase(of member: Int, _ power: PowerSupply) throws -> FolderImage {
-        send(SIGSTOP, to: member)
-        let open = Result { try WritableFiles(of: try awaitStandstill(of: member)) }
-        send(SIGCONT, to: member)
-        let kept = try open.get().synchronous(hasSubmitted: power.state.value.submitters.contains(member))
-        return try FolderImage(baseOf: realFolder(of: member), keeping: kept)
-    }
-
-    private func realFolder(of member: Int) -> String { "\(realPath(folder) ?? folder)/\(member)" }
-
     /// Takes images of members' folders, and lets the members run on for a moment. If it throws, they go on as before.
     ///
     /// At first their syncs pass, which shows one that covers the wrong data. Then none does, which shows one that comes late.
@@ -49,7 +28,10 @@ extension ManagedCluster {
             // They die one by one, but must lose power together.
             for member in struck { send(SIGSTOP, to: member) }
             for (member, open) in zip(struck, files) { try review(member, open, power) }
-            power.state.update { $0.longestNanoseconds = max($0.longestNanoseconds ?? 0, MonotonicClock.now() - start) }
+            power.state.update {
+                $0.longestNanoseconds = max($0.longestNanoseconds ?? 0, MonotonicClock.now() - start)
+                $0.comingLosses -= struck.count
+            }
         } catch {
             for member in struck { releaseSyncs(of: member) }
             throw error
@@ -63,9 +45,11 @@ extension ManagedCluster {
         }
         defer { power.endWithholding(of: member)?.image?.discard() }
         try crash(member)
+        power.endLedger(of: member)
         let image = try latest.atDeath()
         if isTorn { try power.state.update { try image.tear(&$0.random) } }
         try image.restore()
+        beginLedger(of: member)
     }
 
     /// Lets members go on whose turn to die hasn't come, because the window has ended.
@@ -88,14 +72,13 @@ extension ManagedCluster {
         for member in struck { send(SIGSTOP, to: member) }
         return try struck.map { member in
             let open = try WritableFiles(of: try awaitStandstill(of: member))
-            let own = realFolder(of: member)
-            let base = power.takeBase(of: member)
-            defer { base?.discard() }
-            let state = power.state.value
-            let image = try FolderImage(
-                of: own, keeping: open.synchronous(hasSubmitted: state.submitters.contains(member)),
-                after: state.ledgers[member], since: base)
-            power.state.update { $0.withholdings[member] = .init(image: image, folder: own) }
+            let kept = open.synchronous(hasSubmitted: power.state.value.submitters.contains(member))
+            let isPaused = members.with { $0[member].isPaused }
+            var withholding = Withholding(folder: realFolder(of: member))
+            try power.ledgers[member].update {
+                try withholding.takeImage(keeping: kept, after: &$0, isPaused: isPaused)
+            }
+            power.state.update { $0.withholdings[member] = withholding }
             return open
         }
     }
@@ -145,6 +128,7 @@ extension ManagedCluster {
             || changed.contains { $0.hasPrefix(withholding.folder + "/") }
         let mixed = open.mixed.first { changed.contains($0) }
         power.state.update {
+            $0.sparedChanges = $0.sparedChanges ?? withholding.sparedChanges
             if usesFolder { $0.hasMetWrites = true }
             if let mixed { $0.mixedFile = Printable.line(mixed.replacing(withholding.folder, with: "$DATA")) }
         }

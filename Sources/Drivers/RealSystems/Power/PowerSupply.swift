@@ -8,31 +8,12 @@ import Records
 /// Holds the syncs of members that are about to lose power. A sync returns only once the image of the member's folder has
 /// its data, so that image is always a state that a loss of power may leave.
 final class PowerSupply: CallWatcher {
-    /// What a member has done since its image.
-    struct Withholding: Sendable {
-        var image: FolderImage?
-        /// The syncs that wait, each with what it covers.
-        var syncs: [(call: HeldCall, data: SyncedData)] = []
-        /// The syncs whose data the image has, and that may return.
-        var imaged: [HeldCall] = []
-        /// The calls that would write durably after their release, and so wait until the member's death.
-        var writes: [HeldCall] = []
-        var synced = SyncedData()
-        /// By thread, the sync that has passed and will come again. Before Linux 5.19, a stop interrupts a held call.
-        var repeats: [UInt32: HeldCall] = [:]
-        var calls: [HeldCall] { syncs.map(\.call) + imaged + writes }
-        /// The first files outside its folder that it has opened for writing.
-        var outsideFiles: Set<String> = []
-        /// The real path of its folder.
-        let folder: String
-    }
-
     struct State: Sendable {
         var withholdings: [Int: Withholding] = [:]
-        /// Those of the members that have run under the load.
-        var ledgers: [Int: SyncLedger] = [:]
-        /// The members' folders before the load, until their first restart.
-        var bases: [Int: FolderImage] = [:]
+        /// How often a member is still to lose power.
+        var comingLosses = 0
+        /// Says which earlier changes a loss of power couldn't take.
+        var sparedChanges: String?
         /// The members that have synced by `io_submit`, and those that have run a program for another architecture.
         var submitters: Set<Int> = []
         var foreigners: Set<Int> = []
@@ -57,30 +38,37 @@ final class PowerSupply: CallWatcher {
     let seed: UInt64
     /// The time between two requests that are staked while syncs are withheld.
     let stepNanoseconds: UInt64
+    /// By member. Each has a lock of its own, since it may be copying a file.
+    let ledgers: [Guarded<SyncLedger?>]
+    private let plannedLosses: Int
     /// A user's command may write to a member's folder, and no filter sees its syncs.
-    let seesAllSyncs: Bool
+    private let followsCommand: Bool
 
     init(_ plan: PlannedTrial) throws {
         if let reason = CallFilter.obstacle { throw DeploymentError("power-off can't hold syncs back here: \(reason)") }
         state = Guarded(State(random: SeededGenerator(seed: plan.seed)))
         seed = plan.seed
         stepNanoseconds = .milliseconds(110) + 2 * plan.paceOfSurroundings.nanoseconds
-        seesAllSyncs = plan.faults.allSatisfy { $0.command == nil }
+        ledgers = (0..<plan.nodes).map { _ in Guarded(nil) }
+        let losses = plan.faults.indices.filter { plan.faults[$0].form?.powerLoss != nil }
+        plannedLosses = losses.count
+        followsCommand = plan.faults.prefix(losses.last ?? 0).contains { $0.command != nil }
     }
 
-    /// Takes the present files of members for synced. Their set-up runs outside the filter, and needn't sync.
-    func beginLedgers(of members: some Collection<Int>) {
-        guard seesAllSyncs else { return }
-        for member in members { takeBase(of: member)?.discard() }
-        state.update { state in
-            for member in members { state.ledgers[member] = SyncLedger(since: SyncLedger.now) }
+    func expectLosses() { state.update { $0.comingLosses = plannedLosses } }
+
+    /// Why a member's ledger will miss syncs; nil if it won't.
+    func blindness(at member: Int) -> String? {
+        if followsCommand { return "a 'run:' command may have synced them" }
+        return state.value.submitters.contains(member) ? SyncLedger.submitNote : nil
+    }
+
+    /// Call it when the member gets another folder.
+    func endLedger(of member: Int) {
+        ledgers[member].update {
+            $0?.discardCopies()
+            $0 = nil
         }
-    }
-
-    func takeBase(of member: Int) -> FolderImage? {
-        var base: FolderImage?
-        state.update { base = $0.bases.removeValue(forKey: member) }
-        return base
     }
 
     /// The members that wait for a sync.
@@ -140,12 +128,15 @@ final class PowerSupply: CallWatcher {
             return
                 "power-off can't follow a write that syncs by io_submit or RWF_DSYNC, or opens a new file with O_DSYNC"
         }
-        guard state.longestNanoseconds != nil, !state.hasMetWrites else { return state.evidence.gap }
+        guard state.longestNanoseconds != nil, !state.hasMetWrites else {
+            return state.evidence.gap ?? state.sparedChanges
+        }
         return "no node wrote to its folder just before it lost power, so its syncs weren't tested"
     }
 
     func take(_ call: HeldCall) -> Bool {
         guard !call.isPlainSubmit else { return false }
+        ledgers[call.member].update { $0?.note(call) }
         var isTaken = false
         state.update { state in
             switch call.facts.kind {
@@ -157,7 +148,6 @@ final class PowerSupply: CallWatcher {
                 isTaken = true
             default:
                 if call.facts.kind == CSECCOMP_SUBMIT { state.submitters.insert(call.member) }
-                state.ledgers[call.member]?.note(call)
                 isTaken = state.withholdings[call.member]?.take(call) == true
             }
         }
@@ -169,40 +159,8 @@ final class PowerSupply: CallWatcher {
     func endWithholding(of member: Int) -> Withholding? {
         var ended: Withholding?
         state.update { ended = $0.withholdings.removeValue(forKey: member) }
+        ledgers[member].update { $0?.makesCopies = true }
         for call in ended?.calls ?? [] { call.release() }
         return ended
-    }
-}
-
-extension PowerSupply.Withholding {
-    /// Holds each call but an ordinary open. Writes to a file that is opened with `O_DSYNC` would need no further call.
-    fileprivate mutating func take(_ call: HeldCall) -> Bool {
-        if let passed = repeats.removeValue(forKey: call.facts.thread), call.repeats(passed) { return false }
-        if let place = imaged.firstIndex(where: { $0.facts.thread == call.facts.thread && call.repeats($0) }) {
-            imaged[place] = call
-            return true
-        }
-        if [CSECCOMP_FSYNC, CSECCOMP_MSYNC, CSECCOMP_OTHER_SYNC].contains(call.facts.kind) {
-            let data = SyncedData(of: call)
-            syncs.append((call, data))
-            synced = synced.union(data)
-            return true
-        }
-        guard let flags = call.openFlags, flags & O_DSYNC == 0 || opensKeptFile(call) else {
-            writes.append(call)
-            return true
-        }
-        if flags & O_ACCMODE != O_RDONLY, outsideFiles.count < 64, let path = call.openedFile,
-            !path.hasPrefix(folder + "/")
-        {
-            outsideFiles.insert(path)
-        }
-        return false
-    }
-
-    private func opensKeptFile(_ call: HeldCall) -> Bool {
-        var facts = stat()
-        guard let path = call.openedFile, stat(path, &facts) == 0 else { return false }
-        return image?.kept.contains(FolderImage.FileID(facts)) == true
     }
 }

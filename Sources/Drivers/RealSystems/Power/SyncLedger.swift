@@ -1,27 +1,45 @@
-import CSeccomp
 import Glibc
 
-/// The files that a member has synced lately. A new file that is missing here has no durable data.
+/// What each file of a member had at its latest sync, from the start of the load on.
 ///
 /// Times are in nanoseconds since 1970, like the births of files.
 struct SyncLedger: Sendable {
-    /// After this time, Linux writes data back by itself.
-    private static let writebackNanoseconds = 30_000_000_000
-    /// How long a call may take to create its file.
-    private static let callNanoseconds = 2_000_000_000
-    private static let mostFiles = 10_000
+    /// What a loss of power may leave of a file.
+    enum Remains: Equatable {
+        case all
+        case nothing
+        case copy(path: String, FolderListing.Stamp)
+        /// Its present data, up to the size that it had.
+        case start(FolderListing.Stamp)
+        /// It has changes that may be unsynced, and can't be undone.
+        case untold
+    }
 
-    /// Files that were born until then count as synced.
+    private struct Entry: Sendable {
+        var stamp: FolderListing.Stamp
+        var syncs = 0
+        /// The number of its first sync among all.
+        var firstSync = 0
+    }
+
+    static let mostFiles = 200_000
+
+    let folder: String
+    var synchronous = SynchronousFiles()
+    /// Why syncs may have gone unseen; nil if none has.
+    var blindness: String?
+    /// An image may share the copies, which must then stay as they are.
+    var makesCopies = true
+    private var entries: [SeenFile.Identity: Entry] = [:]
+    private var copies: SyncedCopies
+    /// All that was written until then counts as synced.
     private var wholeTime: Int
-    /// The latest sync of each file. A new file may get the ID of an old one.
-    private var times: [FolderImage.FileID: Int] = [:]
+    private var syncs = 0
+    private var syncsOfAll = 0
 
-    private let start: Int
-    /// The files from before the start that may have been synced since; nil if any may.
-    private var touched: Set<FolderImage.FileID>? = []
-
-    init(since start: Int) {
-        self.start = start
+    init(of folder: String, since start: Int) {
+        self.folder = folder
+        copies = SyncedCopies(of: folder)
         wholeTime = start
     }
 
@@ -31,54 +49,84 @@ struct SyncLedger: Sendable {
         return time.tv_sec * 1_000_000_000 + time.tv_nsec
     }
 
-    /// - Parameters:
-    ///   - file: nil if any file may be meant, even one that is just being created.
-    ///   - time: when it was called.
-    ///   - oldFiles: those that it may cover of the files from before the start, if that much is known.
-    mutating func note(syncOf file: FolderImage.FileID?, at time: Int, oldFiles: [FolderImage.FileID]? = nil) {
-        if let files = file.map({ [$0] }) ?? oldFiles, touched?.count ?? 0 < Self.mostFiles {
-            touched?.formUnion(files)
-        } else {
-            touched = nil
-        }
-        guard let file, times.count < Self.mostFiles else {
-            wholeTime = max(wholeTime, time + Self.callNanoseconds)
-            if times.count >= Self.mostFiles { times = [:] }
-            return
-        }
-        times[file] = time
-    }
-
-    /// Takes any call that may make data durable. A file that is opened with `O_DSYNC` counts as synced.
-    mutating func note(_ call: HeldCall) {
-        switch call.facts.kind {
-        case CSECCOMP_FSYNC, CSECCOMP_SYNCED_WRITE: note(syncOf: call.file, at: Self.now)
-        case CSECCOMP_OPEN, CSECCOMP_OPEN_HOW:
-            guard (call.openFlags ?? O_DSYNC) & O_DSYNC != 0 else { return }
-            // Its name may lead to a new file by the time of the open.
-            note(syncOf: nil, at: Self.now, oldFiles: call.openedFile.flatMap(Self.files))
-        case CSECCOMP_MSYNC where knowsOldFiles(at: Self.now):
-            let data = SyncedData(of: call)
-            note(syncOf: nil, at: Self.now, oldFiles: data.isAll ? nil : Array(data.parts.keys))
-        default: note(syncOf: nil, at: Self.now)
+    /// Takes a file for durable as it is, and copies it whatever that costs.
+    mutating func adopt(_ path: String) {
+        for _ in 0..<3 {
+            guard let file = SeenFile(at: path) else { return }
+            entries[file.identity] = Entry(stamp: file.stamp)
+            guard blindness == nil, !synchronous.contains(file) else { return }
+            copies.save(file)
+            if copies.path(of: file.identity) != nil { return }
         }
     }
 
-    /// Whether a file's durable data is still what it was when the ledger began.
-    func hasNoSync(of file: FolderImage.FileID, at time: Int) -> Bool {
-        knowsOldFiles(at: time) && touched?.contains(file) == false
+    /// - Parameter ranges: nil for the whole file.
+    mutating func note(syncOf file: SeenFile, ranges: Set<Range<Int>>? = nil, at time: Int) {
+        syncs += 1
+        if entries.count >= Self.mostFiles { takeAllForSynced(at: time) }
+        take(file, ranges: ranges, at: time)
     }
 
-    private func knowsOldFiles(at time: Int) -> Bool { touched != nil && time - Self.writebackNanoseconds < start }
-
-    /// The file at a path, or none if it is still to be created; nil if that can't be told.
-    private static func files(at path: String) -> [FolderImage.FileID]? {
-        var facts = stat()
-        if stat(path, &facts) == 0 { return [FolderImage.FileID(facts)] }
-        return errno == ENOENT ? [] : nil
+    mutating func noteSyncOfAll(at time: Int) {
+        syncs += 1
+        syncsOfAll += 1
+        guard !Self.isFrequent(syncsOfAll, among: syncs) else { return takeAllForSynced(at: time) }
+        wholeTime = time
+        let files = SeenFile.all(in: folder)
+        // The listing may miss a file that is being renamed.
+        for missed in Set(entries.keys).subtracting(files.map(\.identity)) {
+            entries[missed] = nil
+            copies.remove(missed)
+        }
+        for file in files { take(file, ranges: nil, at: time) }
     }
 
-    func isUnsynced(_ file: FolderImage.FileID, bornAt birth: Int, at time: Int) -> Bool {
-        birth > max(wholeTime, time - Self.writebackNanoseconds) && times[file] ?? 0 < birth
+    private mutating func take(_ file: SeenFile, ranges: Set<Range<Int>>?, at time: Int) {
+        var entry = entries[file.identity] ?? Entry(stamp: file.stamp)
+        // Recovery may sync all files once, which would use up the budget.
+        let mayMatch = entry.syncs == 0 && entry.stamp == file.stamp
+        if entry.syncs == 0 { entry.firstSync = syncs }
+        entry.syncs += 1
+        entry.stamp = file.stamp
+        entries[file.identity] = entry
+        guard makesCopies, blindness == nil, !isLog(file.identity) else { return copies.remove(file.identity) }
+        if mayMatch, copies.matches(file) { return }
+        guard copies.spend(bytes: file.bytes, at: time) else { return copies.remove(file.identity) }
+        copies.save(file, ranges: ranges)
+    }
+
+    private mutating func takeAllForSynced(at time: Int) {
+        wholeTime = time
+        entries = [:]
+        discardCopies()
+    }
+
+    mutating func discardCopies() { copies.removeAll() }
+
+    /// Whether a file is synced so often that the loss of power itself will meet its syncs.
+    func isLog(_ file: SeenFile.Identity) -> Bool {
+        entries[file].map { Self.isFrequent($0.syncs, among: syncs - $0.firstSync) } == true
+    }
+
+    private static func isFrequent(_ count: Int, among all: Int) -> Bool { count > 4 && 16 * count > all }
+
+    func remains(of file: SeenFile) -> Remains {
+        if synchronous.contains(file) { return synchronous.isMixed(file) ? .untold : .all }
+        let isCertain = blindness == nil && file.identity.birth != 0
+        guard let entry = entries[file.identity] else {
+            if isCertain, file.identity.birth > wholeTime { return .nothing }
+            return file.stamp.time > wholeTime ? .untold : .all
+        }
+        if isCertain, let path = copies.path(of: file.identity) { return .copy(path: path, entry.stamp) }
+        if file.stamp == entry.stamp { return .all }
+        return isCertain && file.stamp.size > entry.stamp.size ? .start(entry.stamp) : .untold
+    }
+
+    /// Why the remains of a file are untold.
+    func obstacle(at file: SeenFile) -> String {
+        if let blindness { return blindness }
+        if file.identity.birth == 0 { return "its file system has no birth times" }
+        if synchronous.contains(file) { return "it was opened both with O_DSYNC and without" }
+        return "it was too large or too busy to copy at its last sync"
     }
 }

@@ -6,10 +6,9 @@ import Records
 struct WritableFiles: Sendable {
     private struct Entry: Sendable {
         let path: String
-        /// The descriptor's link in /proc.
-        let link: String
         let flags: Int32
-        let facts: stat
+        /// Seen through the descriptor's link in /proc.
+        let file: SeenFile
     }
 
     #if arch(arm64)
@@ -49,7 +48,9 @@ struct WritableFiles: Sendable {
         guard let flags = Int32(String(decoding: line.dropFirst(7), as: UTF8.self), radix: 8) else {
             throw DeploymentError("power-off can't see how \(path) was opened")
         }
-        if flags & O_ACCMODE != O_RDONLY { entries.append(Entry(path: path, link: link, flags: flags, facts: facts)) }
+        if flags & O_ACCMODE != O_RDONLY {
+            entries.append(Entry(path: path, flags: flags, file: SeenFile(link, facts)))
+        }
     }
 
     /// The files that may get durable writes without a call that can be held.
@@ -57,8 +58,10 @@ struct WritableFiles: Sendable {
     /// - Parameter hasSubmitted: whether a direct write may still be under way, which can carry its own sync.
     func synchronous(hasSubmitted: Bool) -> Set<FolderImage.FileID> {
         let flags = O_DSYNC | (hasSubmitted ? Self.directFlag : 0)
-        return Set(entries.filter { $0.flags & flags != 0 }.map { FolderImage.FileID($0.facts) })
+        return Set(entries.filter { $0.flags & flags != 0 }.map { $0.file.identity.id })
     }
+
+    var synchronousFiles: [SeenFile] { entries.filter { $0.flags & O_DSYNC != 0 }.map(\.file) }
 
     /// The files with `O_DSYNC` that can also be written to without it.
     var mixed: [String] {
@@ -69,9 +72,8 @@ struct WritableFiles: Sendable {
     /// The files that have been written to since, and are still open.
     var changed: [String] {
         entries.filter { entry in
-            var now = stat()
-            guard stat(entry.link, &now) == 0, now.st_ino == entry.facts.st_ino else { return false }
-            return now.st_size != entry.facts.st_size || now.st_mtim.tv_nsec != entry.facts.st_mtim.tv_nsec
+            SeenFile(at: entry.file.path).map { $0.identity == entry.file.identity && $0.stamp != entry.file.stamp }
+                == true
         }.map(\.path)
     }
 

@@ -13,6 +13,8 @@ struct HeldCall: Sendable {
     @discardableResult
     func release() -> Bool { cseccomp_release(listener, facts.id) == 0 }
 
+    var isWaiting: Bool { cseccomp_check(listener, facts.id) == 0 || errno != ENOENT }
+
     /// Ends it with an error number, or with 0, in the kernel's place.
     func answer(error: Int32) { _ = cseccomp_answer(listener, facts.id, error) }
 

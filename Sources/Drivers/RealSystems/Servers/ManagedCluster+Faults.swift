@@ -49,6 +49,7 @@ extension ManagedCluster {
     private func wipe(_ member: Int) throws {
         try crash(member)
         guard let launch = members.with({ $0[member].launch }) else { return }
+        power?.endLedger(of: member)
         FileTree.remove("\(folder)/\(member)")
         try install(launch, of: member)
     }

@@ -27,7 +27,7 @@ extension ManagedCluster {
 
     func restart(_ member: Int) throws {
         try setUp(member, newPatience())
-        power?.beginLedgers(of: [member])
+        beginLedger(of: member)
         try start(member)
     }
 

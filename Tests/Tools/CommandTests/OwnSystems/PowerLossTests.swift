@@ -94,7 +94,7 @@ struct PowerLossTests {
     @Test("deletes are tested though the load has none", arguments: Tier.sample(1, of: ["lazy-deletes", "fsync"]))
     func deletes(way: String) async throws {
         let file = """
-            service: store
+            service: key-value
             promise: linearizable
             options: {way: \(way)}
             nodes: 1
@@ -109,6 +109,17 @@ struct PowerLossTests {
         let run = try await OwnSystem.run(
             file, "--clients 2 --think 5ms --warm-up 0s --duration 4s --fault '200ms power-off all for 100ms'")
         #expect(run.result.status == (way == "fsync" ? 0 : 4), "\(run.result.testDescription)")
+    }
+
+    @Test(
+        "a checkpoint that was synced before it was flushed is lost, also after a restart",
+        arguments: Tier.sample(1, of: ["unflushed", "sound"]))
+    func checkpoint(way: String) async throws {
+        let run = try await OwnSystem.run(
+            OwnSystem.smallStore("checkpoints.py", way: way, nodes: 1),
+            "--clients 2 --think 5ms --warm-up 0s --timeout 20s --key-count 4 "
+                + "--fault 'served+300ms kill 0 for 10ms' --fault 'served+50ms power-off all for 10ms'")
+        #expect(run.result.status == (way == "sound" ? 0 : 4), "\(run.result.testDescription)")
     }
 
     @Test("a staked cas may miss a key whose writes have failed")

@@ -1,0 +1,53 @@
+import CSeccomp
+import Glibc
+
+extension SyncLedger {
+    static let submitNote = "its node syncs by io_submit"
+
+    /// Takes any call that may make data durable, before it is carried out.
+    mutating func note(_ call: HeldCall) {
+        let now = Self.now
+        synchronous.findNewFiles(at: now) { $0 == call.facts.thread || access("/proc/\($0)", F_OK) != 0 }
+        switch call.facts.kind {
+        case CSECCOMP_FSYNC: noteFileSync(call, at: now)
+        case CSECCOMP_MSYNC: noteMemorySync(call, at: now)
+        case CSECCOMP_OTHER_SYNC: noteSyncOfAll(at: now)
+        case CSECCOMP_SUBMIT: blindness = Self.submitNote
+        case CSECCOMP_SYNCED_WRITE: noteSyncedWrite(call)
+        case CSECCOMP_OPEN, CSECCOMP_OPEN_HOW: noteOpen(call, at: now)
+        default: break
+        }
+        guard synchronous.count > Self.mostFiles else { return }
+        synchronous = SynchronousFiles()
+        blindness = "its node has opened too many files with O_DSYNC"
+    }
+
+    private mutating func noteFileSync(_ call: HeldCall, at now: Int) {
+        if let file = SeenFile(at: call.descriptorLink) { return note(syncOf: file, at: now) }
+        // Otherwise it syncs a folder.
+        if call.file == nil, call.isWaiting { noteSyncOfAll(at: now) }
+    }
+
+    private mutating func noteMemorySync(_ call: HeldCall, at now: Int) {
+        guard let parts = call.mappedParts else { return noteSyncOfAll(at: now) }
+        for (file, range) in parts { note(syncOf: file, ranges: [range], at: now) }
+    }
+
+    private mutating func noteSyncedWrite(_ call: HeldCall) {
+        if let file = SeenFile(at: call.descriptorLink) { return synchronous.add(file) }
+        if call.file == nil, call.isWaiting { blindness = "its node has written to an unknown file with RWF_DSYNC" }
+    }
+
+    private mutating func noteOpen(_ call: HeldCall, at now: Int) {
+        let flags = call.openFlags ?? O_WRONLY | O_DSYNC
+        guard flags & O_ACCMODE != O_RDONLY else { return }
+        if flags & O_DSYNC == 0 {
+            guard synchronous.count > 0, let file = call.openedFile.flatMap(SeenFile.init) else { return }
+            synchronous.notePlainOpen(of: file)
+        } else if let path = call.openedFile {
+            synchronous.noteOpen(of: path, by: call.facts.thread, at: now)
+        } else if call.isWaiting {
+            blindness = "its node has opened an unknown file with O_DSYNC"
+        }
+    }
+}

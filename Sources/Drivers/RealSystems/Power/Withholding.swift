@@ -1,0 +1,79 @@
+import CSeccomp
+import Glibc
+import UserText
+
+/// What a member has done since its image.
+struct Withholding: Sendable {
+    var image: FolderImage?
+    /// The syncs that wait, each with what it covers.
+    var syncs: [(call: HeldCall, data: SyncedData)] = []
+    /// The syncs whose data the image has, and that may return.
+    var imaged: [HeldCall] = []
+    /// The calls that would write durably after their release, and so wait until the member's death.
+    var writes: [HeldCall] = []
+    var synced = SyncedData()
+    /// By thread, the sync that has passed and will come again. Before Linux 5.19, a stop interrupts a held call.
+    var repeats: [UInt32: HeldCall] = [:]
+    var calls: [HeldCall] { syncs.map(\.call) + imaged + writes }
+    /// The first files outside its folder that it has opened for writing.
+    var outsideFiles: Set<String> = []
+    /// The files whose earlier changes the image couldn't leave out, each with the reason.
+    var spared: [(file: SeenFile, reason: String)] = []
+    /// The real path of its folder.
+    let folder: String
+
+    mutating func takeImage(keeping kept: Set<FolderImage.FileID>, after ledger: inout SyncLedger?, isPaused: Bool)
+        throws
+    {
+        ledger?.makesCopies = false
+        ledger?.synchronous.findNewFiles(at: SyncLedger.now) { _ in false }
+        image = try FolderImage(of: folder, keeping: kept) { file in
+            guard let ledger else { return .all }
+            let remains = ledger.remains(of: file)
+            // A pause may come between a write and its sync.
+            if remains == .untold, !isPaused || !ledger.isLog(file.identity) {
+                spared.append((file, ledger.obstacle(at: file)))
+            }
+            return remains
+        }
+    }
+
+    /// Names a spared file that the loss of power hasn't tested, as it would by a later write or sync; nil if none is.
+    var sparedChanges: String? {
+        let untested = spared.first { $0.file.isUnchanged && !synced.touches($0.file.identity.id) }
+        guard let (file, reason) = untested else { return nil }
+        let name = Printable.line("$DATA" + file.path.dropFirst(folder.count))
+        return "power-off couldn't take unsynced changes from \(name), because \(reason)"
+    }
+
+    /// Holds each call but an ordinary open. Writes to a file that is opened with `O_DSYNC` would need no further call.
+    mutating func take(_ call: HeldCall) -> Bool {
+        if let passed = repeats.removeValue(forKey: call.facts.thread), call.repeats(passed) { return false }
+        if let place = imaged.firstIndex(where: { $0.facts.thread == call.facts.thread && call.repeats($0) }) {
+            imaged[place] = call
+            return true
+        }
+        if [CSECCOMP_FSYNC, CSECCOMP_MSYNC, CSECCOMP_OTHER_SYNC].contains(call.facts.kind) {
+            let data = SyncedData(of: call)
+            syncs.append((call, data))
+            synced = synced.union(data)
+            return true
+        }
+        guard let flags = call.openFlags, flags & O_DSYNC == 0 || opensKeptFile(call) else {
+            writes.append(call)
+            return true
+        }
+        if flags & O_ACCMODE != O_RDONLY, outsideFiles.count < 64, let path = call.openedFile,
+            !path.hasPrefix(folder + "/")
+        {
+            outsideFiles.insert(path)
+        }
+        return false
+    }
+
+    private func opensKeptFile(_ call: HeldCall) -> Bool {
+        var facts = stat()
+        guard let path = call.openedFile, stat(path, &facts) == 0 else { return false }
+        return image?.kept.contains(FolderImage.FileID(facts)) == true
+    }
+}

@@ -1,0 +1,125 @@
+import Foundation
+import Testing
+
+@testable import RealSystems
+
+@Suite("What was synced before a loss of power")
+final class SyncLedgerTests {
+    private let root = NSTemporaryDirectory() + UUID().uuidString
+    private var folder: String { root + "/0" }
+    private var ledger: SyncLedger?
+    private var time = SyncLedger.now - 60_000_000_000
+
+    init() throws {
+        try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
+        ledger = SyncLedger(of: folder, since: time)
+    }
+
+    deinit { try? FileManager.default.removeItem(atPath: root) }
+
+    @discardableResult
+    private func write(_ text: String, to name: String = "file") throws -> SeenFile {
+        FolderListing(of: folder).awaitNextTick()
+        try Data(text.utf8).write(to: URL(fileURLWithPath: "\(folder)/\(name)"))
+        return try #require(SeenFile(at: "\(folder)/\(name)"))
+    }
+
+    private func sync(_ text: String, to name: String = "file", times: Int = 1) throws {
+        let file = try write(text, to: name)
+        for _ in 0..<times { ledger?.note(syncOf: file, at: time) }
+    }
+
+    private func read(_ name: String = "file") -> String? {
+        try? String(contentsOfFile: "\(folder)/\(name)", encoding: .utf8)
+    }
+
+    /// Returns what stands against a pass.
+    private func losePower() throws -> String? {
+        var withholding = Withholding(folder: folder)
+        try withholding.takeImage(keeping: [], after: &ledger, isPaused: false)
+        let doubt = withholding.sparedChanges
+        ledger?.discardCopies()
+        try withholding.image?.restore()
+        return doubt
+    }
+
+    @Test("each file goes back to its latest sync, however long ago that was")
+    func latestSync() throws {
+        let old = try write("old", to: "old")
+        ledger?.adopt(old.path)
+        try sync("one")
+        try sync("two")
+        for name in ["old", "file", "new"] { try write("end", to: name) }
+        #expect(try losePower() == nil)
+        #expect(["old", "file", "new"].map(read) == ["old", "two", ""])
+    }
+
+    @Test("a sync of all files covers each", arguments: [1, 9])
+    func all(times: Int) throws {
+        try sync("one")
+        for name in ["file", "new"] { try write("two", to: name) }
+        for _ in 0..<times { ledger?.noteSyncOfAll(at: SyncLedger.now) }
+        #expect(try losePower() == nil)
+        #expect(["file", "new"].map(read) == ["two", "two"])
+    }
+
+    @Test("a sync of a range covers no more")
+    func range() throws {
+        try sync("0123")
+        let file = try write("abcd")
+        ledger?.note(syncOf: file, ranges: [1..<3], at: time)
+        #expect(try losePower() == nil && read() == "0bc3")
+    }
+
+    @Test("a busy log loses what it has grown by")
+    func log() throws {
+        try sync("one", times: 9)
+        try write("one two")
+        #expect(try losePower() == nil && read() == "one")
+    }
+
+    @Test("a file that is too large to copy keeps its changes, and prevents a pass")
+    func large() throws {
+        try sync("one")
+        try sync(String(repeating: "x", count: 17 << 20))
+        try write("end")
+        #expect(try losePower()?.contains("$DATA/file, because it was too large") == true)
+        #expect(read() == "end")
+    }
+
+    @Test("if syncs may have gone unseen, nothing is taken, and a change prevents a pass", arguments: [false, true])
+    func blind(changes: Bool) throws {
+        try sync("one")
+        ledger?.blindness = "of a command"
+        if changes { try write("one two") }
+        #expect(try (losePower() != nil) == changes)
+        #expect(read() == (changes ? "one two" : "one"))
+    }
+
+    @Test("a file with O_DSYNC keeps its writes, also under another name", arguments: ["file", "draft"])
+    func synchronous(name: String) throws {
+        ledger?.synchronous.noteOpen(of: "\(folder)/\(name)", by: 1, at: SyncLedger.now)
+        try sync("one", to: name)
+        rename("\(folder)/\(name)", folder + "/file")
+        ledger?.synchronous.findNewFiles(at: SyncLedger.now) { _ in true }
+        try write("two")
+        #expect(try losePower() == nil && read() == "two")
+    }
+
+    @Test("a write to such a file after an ordinary open prevents a pass")
+    func mixed() throws {
+        let file = try write("one")
+        ledger?.synchronous.add(file)
+        ledger?.synchronous.notePlainOpen(of: file)
+        try write("two")
+        #expect(try losePower()?.contains("O_DSYNC") == true)
+    }
+
+    @Test("copies keep to their budget, and large ones leave room for small ones")
+    func budget() {
+        var copies = SyncedCopies(of: folder)
+        let sizes = [16 << 20, 16 << 20, 1_000]
+        #expect(sizes.map { copies.spend(bytes: $0, at: time) } == [true, false, true])
+        #expect([1, 3].map { copies.spend(bytes: 16 << 20, at: time + $0 * 1_000_000_000) } == [false, true])
+    }
+}
