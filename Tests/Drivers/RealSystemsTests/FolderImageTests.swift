@@ -73,6 +73,18 @@ final class FolderImageTests {
         #expect(["synced", "other", "moved"].map(read) == ["new", nil, "old"])
     }
 
+    @Test("a sync without a change of names brings in its file under each of its names", arguments: [false, true])
+    func refreshed(isLinked: Bool) throws {
+        for name in ["synced", "other"] { try write("old", to: name) }
+        if isLinked { link(folder + "/synced", folder + "/second") }
+        let first = try FolderImage(of: folder, keeping: [])
+        for name in ["synced", "other"] { try write("new", to: name) }
+        let image = try first.advanced(by: SyncedData(files: [id("synced")]))
+        try write("too late", to: "synced")
+        try image.restore()
+        #expect(["synced", "other", "second"].map(read) == ["new", "old", isLinked ? "new" : nil])
+    }
+
     @Test("a rename stays beside a kept file, and so does a file that was synced before it came into the folder")
     func late() throws {
         try write("old", to: "kept")

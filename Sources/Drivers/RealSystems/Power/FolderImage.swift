@@ -39,7 +39,8 @@ struct FolderImage: Sendable {
     /// The folder at the time of the latest sync.
     private(set) var listing = FolderListing()
     private(set) var generation = 0
-    var copy: String { "\(folder).image\(generation)" }
+    var copy: String { "\(folder).image\(builds)" }
+    private var builds = 0
     /// When all data was last taken for durable, in nanoseconds since 1970.
     private var wholeTime = SyncLedger.now
     /// The files of the copy, with their paths within it. A new file may get the ID of an old one, but not its birth.
@@ -93,6 +94,7 @@ struct FolderImage: Sendable {
         next.generation += 1
         next.everSynced = everSynced.union(synced)
         if synced.isAll { next.wholeTime = SyncLedger.now }
+        if next.refresh(synced) { return next }
         try next.build { file in
             let id = file.identity.id
             let birth = file.identity.birth
@@ -109,7 +111,34 @@ struct FolderImage: Sendable {
         return next
     }
 
+    /// Replaces the synced files in place. Returns false if the image must be built again, as after a change of names.
+    private mutating func refresh(_ synced: SyncedData) -> Bool {
+        guard !synced.isAll, synced.parts.isEmpty else { return false }
+        let present = FolderListing(of: folder)
+        guard present.names == listing.names else { return false }
+        for (id, file) in present.files where file.stamp != listing.files[id]?.stamp && !kept.contains(id) {
+            guard cfiles_birth(folder + file.path) == copied[id]?.birth else { return false }
+        }
+        for id in synced.files {
+            guard let file = present.files[id], copied[id]?.birth == cfiles_birth(folder + file.path),
+                replace(file.path)
+            else { return false }
+            copied[id]?.version = Version(generation: generation, stamp: file.stamp)
+        }
+        listing = present
+        return true
+    }
+
+    /// Fails for a file with several names.
+    private func replace(_ path: String) -> Bool {
+        var facts = stat()
+        guard lstat(folder + path, &facts) == 0, facts.st_nlink == 1, unlink(copy + path) == 0 else { return false }
+        return cfiles_copy_data(folder + path, copy + path) == 0
+            && cfiles_copy_attributes(folder + path, copy + path) == 0
+    }
+
     private mutating func build(_ content: (SeenFile) -> Content) throws {
+        builds += 1
         copied = [:]
         listing = FolderListing()
         entries = 0

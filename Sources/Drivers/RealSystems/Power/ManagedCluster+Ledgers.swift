@@ -34,7 +34,6 @@ extension ManagedCluster {
     }
 
     private func openFiles(of member: Int) throws -> WritableFiles {
-        send(SIGSTOP, to: member)
         defer { resumeUnlessPaused(member) }
         return try WritableFiles(of: try awaitStandstill(of: member))
     }

@@ -83,7 +83,7 @@ extension ManagedCluster {
         }
     }
 
-    /// Waits until each thread has finished its write or its sync, and returns the member's processes.
+    /// Stops each thread once it has finished its write or its sync, and returns the member's processes.
     func awaitStandstill(of member: Int) throws -> [pid_t] {
         for _ in 0..<20 {
             let patience = Patience(nanoseconds: .milliseconds(500))

@@ -52,9 +52,8 @@ extension ManagedCluster {
 
     /// Puts the data of the syncs that wait into the image. A sync promises nothing for what is written after its call.
     func imageSyncs(of member: Int, _ power: PowerSupply, whileStopped then: () -> Void = {}) throws {
-        send(SIGSTOP, to: member)
-        defer { send(SIGCONT, to: member) }
-        _ = try awaitStandstill(of: member)
+        let processes = try awaitStandstill(of: member)
+        defer { for process in processes { Glibc.kill(process, SIGCONT) } }
         guard let held = power.state.value.withholdings[member] else { return }
         let image = try held.image?.advanced(by: held.syncs.reduce(SyncedData()) { $0.union($1.data) })
         image?.listing.awaitNextTick()
