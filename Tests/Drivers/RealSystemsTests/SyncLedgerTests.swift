@@ -115,6 +115,17 @@ final class SyncLedgerTests {
         #expect(try losePower()?.contains("O_DSYNC") == true)
     }
 
+    @Test("a sync covers a change of attributes alone")
+    func attributes() throws {
+        let path = try write("one").path
+        ledger?.adopt(path)
+        FolderListing(of: folder).awaitNextTick()
+        chmod(path, 0o700)
+        let file = try #require(SeenFile(at: path))
+        ledger?.note(syncOf: file, at: time)
+        #expect(try losePower() == nil && access(path, X_OK) == 0)
+    }
+
     @Test("copies keep to their budget, and large ones leave room for small ones")
     func budget() {
         var copies = SyncedCopies(of: folder)

@@ -13,6 +13,8 @@ struct SeenFile: Sendable {
     let path: String
     let identity: Identity
     let stamp: FolderListing.Stamp
+    /// When its data or its attributes last changed.
+    let changeTime: Int
     /// Its size without holes.
     let bytes: Int
 
@@ -20,6 +22,7 @@ struct SeenFile: Sendable {
         self.path = path
         identity = Identity(id: FolderImage.FileID(facts), birth: cfiles_birth(path))
         stamp = FolderListing.Stamp(facts)
+        changeTime = facts.st_ctim.tv_sec * 1_000_000_000 + facts.st_ctim.tv_nsec
         bytes = min(facts.st_size, Int(facts.st_blocks) * FolderImage.sectorBytes)
     }
 

@@ -17,6 +17,8 @@ struct SyncLedger: Sendable {
 
     private struct Entry: Sendable {
         var stamp: FolderListing.Stamp
+        /// Its ``SeenFile/changeTime`` when it was adopted.
+        var firstChangeTime: Int?
         var syncs = 0
         /// The number of its first sync among all.
         var firstSync = 0
@@ -53,7 +55,7 @@ struct SyncLedger: Sendable {
     mutating func adopt(_ path: String) {
         for _ in 0..<3 {
             guard let file = SeenFile(at: path) else { return }
-            entries[file.identity] = Entry(stamp: file.stamp)
+            entries[file.identity] = Entry(stamp: file.stamp, firstChangeTime: file.changeTime)
             guard blindness == nil, !synchronous.contains(file) else { return }
             copies.save(file)
             if copies.path(of: file.identity) != nil { return }
@@ -84,7 +86,7 @@ struct SyncLedger: Sendable {
     private mutating func take(_ file: SeenFile, ranges: Set<Range<Int>>?, at time: Int) {
         var entry = entries[file.identity] ?? Entry(stamp: file.stamp)
         // Recovery may sync all files once, which would use up the budget.
-        let mayMatch = entry.syncs == 0 && entry.stamp == file.stamp
+        let mayMatch = entry.syncs == 0 && entry.stamp == file.stamp && entry.firstChangeTime == file.changeTime
         if entry.syncs == 0 { entry.firstSync = syncs }
         entry.syncs += 1
         entry.stamp = file.stamp
