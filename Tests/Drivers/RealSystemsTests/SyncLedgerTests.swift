@@ -63,12 +63,12 @@ final class SyncLedgerTests {
         #expect(["file", "new"].map(read) == ["two", "two"])
     }
 
-    @Test("a sync of a range covers no more")
-    func range() throws {
-        try sync("0123")
+    @Test("a sync of a range covers no more", arguments: [false, true])
+    func range(isNew: Bool) throws {
+        if !isNew { try sync("0123") }
         let file = try write("abcd")
         ledger?.note(syncOf: file, ranges: [1..<3], at: time)
-        #expect(try losePower() == nil && read() == "0bc3")
+        #expect(try losePower() == nil && read() == (isNew ? "\0bc\0" : "0bc3"))
     }
 
     @Test("a busy log loses what it has grown by")

@@ -84,6 +84,7 @@ struct SyncLedger: Sendable {
     }
 
     private mutating func take(_ file: SeenFile, ranges: Set<Range<Int>>?, at time: Int) {
+        let isNew = entries[file.identity] == nil && file.identity.birth > wholeTime
         var entry = entries[file.identity] ?? Entry(stamp: file.stamp)
         // Recovery may sync all files once, which would use up the budget.
         let mayMatch = entry.syncs == 0 && entry.stamp == file.stamp && entry.firstChangeTime == file.changeTime
@@ -94,6 +95,7 @@ struct SyncLedger: Sendable {
         guard makesCopies, blindness == nil, !isLog(file.identity) else { return copies.remove(file.identity) }
         if mayMatch, copies.matches(file) { return }
         guard copies.spend(bytes: file.bytes, at: time) else { return copies.remove(file.identity) }
+        if isNew, ranges != nil { copies.saveEmpty(file.identity) }
         copies.save(file, ranges: ranges)
     }
 

@@ -57,6 +57,11 @@ struct SyncedCopies: Sendable {
         if !isSound || ownPath(of: file) != path { remove(file.identity) }
     }
 
+    mutating func saveEmpty(_ file: SeenFile.Identity) {
+        mkdir(folder, 0o700)
+        if mknod(place(of: file), S_IFREG | 0o600, 0) == 0 { files.insert(file) }
+    }
+
     /// Compares the data, since a write through memory may leave the file's time as it is.
     func matches(_ file: SeenFile) -> Bool {
         guard let copy = path(of: file.identity), let path = ownPath(of: file) else { return false }
