@@ -34,9 +34,10 @@ final class SyncLedgerTests {
     }
 
     /// Returns what stands against a pass.
-    private func losePower() throws -> String? {
+    private func losePower(meanwhile: () throws -> Void = {}) throws -> String? {
         var withholding = Withholding(folder: folder)
         try withholding.takeImage(keeping: [], after: &ledger, isPaused: false)
+        try meanwhile()
         let doubt = withholding.sparedChanges
         ledger?.discardCopies()
         try withholding.image?.restore()
@@ -83,7 +84,8 @@ final class SyncLedgerTests {
         try sync("one")
         try sync(String(repeating: "x", count: 17 << 20))
         try write("end")
-        #expect(try losePower()?.contains("$DATA/file, because it was too large") == true)
+        let doubt = try losePower { try write("later") }
+        #expect(doubt?.contains("$DATA/file, because it was too large") == true)
         #expect(read() == "end")
     }
 

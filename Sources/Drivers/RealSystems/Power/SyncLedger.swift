@@ -131,6 +131,6 @@ struct SyncLedger: Sendable {
         if let blindness { return blindness }
         if file.identity.birth == 0 { return "its file system has no birth times" }
         if synchronous.contains(file) { return "it was opened both with O_DSYNC and without" }
-        return "it was too large or too busy to copy at its last sync"
+        return "it was too large or too busy to copy at its last sync; try an earlier power-off"
     }
 }

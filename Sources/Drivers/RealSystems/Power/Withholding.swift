@@ -18,7 +18,7 @@ struct Withholding: Sendable {
     /// The first files outside its folder that it has opened for writing.
     var outsideFiles: Set<String> = []
     /// The files whose earlier changes the image couldn't leave out, each with the reason.
-    var spared: [(file: SeenFile, reason: String)] = []
+    var spared: [(file: SeenFile, isLog: Bool, reason: String)] = []
     /// The real path of its folder.
     let folder: String
 
@@ -32,16 +32,18 @@ struct Withholding: Sendable {
             let remains = ledger.remains(of: file)
             // A pause may come between a write and its sync.
             if remains == .untold, !isPaused || !ledger.isLog(file.identity) {
-                spared.append((file, ledger.obstacle(at: file)))
+                spared.append((file, ledger.isLog(file.identity), ledger.obstacle(at: file)))
             }
             return remains
         }
     }
 
-    /// Names a spared file that the loss of power hasn't tested, as it would by a later write or sync; nil if none is.
+    /// Names a spared file that the loss of power hasn't tested, as it would by a sync or by a write to a log.
     var sparedChanges: String? {
-        let untested = spared.first { $0.file.isUnchanged && !synced.touches($0.file.identity.id) }
-        guard let (file, reason) = untested else { return nil }
+        let untested = spared.first { file, isLog, _ in
+            !synced.touches(file.identity.id) && (!isLog || file.isUnchanged)
+        }
+        guard let (file, _, reason) = untested else { return nil }
         let name = Printable.line("$DATA" + file.path.dropFirst(folder.count))
         return "power-off couldn't take unsynced changes from \(name), because \(reason)"
     }
