@@ -128,6 +128,22 @@ final class SyncLedgerTests {
         #expect(try losePower() == nil && access(path, X_OK) == 0)
     }
 
+    @Test("such a file doesn't save the ordinary ones that are created just before and after it")
+    func neighbours() throws {
+        let create = { (name: String) in try Data("new".utf8).write(to: URL(fileURLWithPath: "\(self.folder)/\(name)"))
+        }
+        ledger?.synchronous.notePlainOpen(of: nil)
+        try create("before")
+        ledger?.synchronous.noteOpen(of: folder + "/draft", by: 1, at: SyncLedger.now)
+        try create("draft")
+        rename(folder + "/draft", folder + "/file")
+        ledger?.synchronous.findNewFiles(at: SyncLedger.now) { _ in true }
+        ledger?.synchronous.notePlainOpen(of: nil)
+        try create("after")
+        #expect(try losePower() == nil)
+        #expect(["before", "file", "after"].map(read) == ["", "new", ""])
+    }
+
     @Test("copies keep to their budget, and large ones leave room for small ones")
     func budget() {
         var copies = SyncedCopies(of: folder)

@@ -40,15 +40,6 @@ struct FolderListing: Sendable {
         if facts.st_mode & S_IFMT == S_IFREG { files[FolderImage.FileID(facts)] = (path, Stamp(facts)) }
     }
 
-    /// Waits until any further write gives its file another time. Files get their times from a clock that ticks at
-    /// least every 10 ms.
-    func awaitNextTick() {
-        guard let newest = files.values.map(\.stamp.time).max() else { return }
-        var now = timespec()
-        for _ in 0..<12 {
-            clock_gettime(CLOCK_REALTIME_COARSE, &now)
-            if now.tv_sec * 1_000_000_000 + now.tv_nsec > newest { return }
-            Pause.milliseconds(1)
-        }
-    }
+    /// Waits until any further write gives its file another time.
+    func awaitNextTick() { FileClock.awaitTick(after: files.values.map(\.stamp.time).max() ?? 0) }
 }

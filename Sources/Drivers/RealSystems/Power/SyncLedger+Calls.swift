@@ -42,8 +42,7 @@ extension SyncLedger {
         let flags = call.openFlags ?? O_WRONLY | O_DSYNC
         guard flags & O_ACCMODE != O_RDONLY else { return }
         if flags & O_DSYNC == 0 {
-            guard synchronous.count > 0, let file = call.openedFile.flatMap(SeenFile.init) else { return }
-            synchronous.notePlainOpen(of: file)
+            synchronous.notePlainOpen(of: call.openedFile.flatMap(SeenFile.init))
         } else if let path = call.openedFile {
             synchronous.noteOpen(of: path, by: call.facts.thread, at: now)
         } else if call.isWaiting {

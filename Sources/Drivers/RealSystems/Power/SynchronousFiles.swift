@@ -2,8 +2,8 @@
 ///
 /// Times are in nanoseconds since 1970, like the births of files.
 struct SynchronousFiles: Sendable {
-    /// A birth comes from a clock that may be this much behind.
-    private static let tickNanoseconds = 20_000_000
+    /// How long an open may take to create its file.
+    private static let openNanoseconds = 2_000_000_000
 
     private var known: Set<SeenFile.Identity> = []
     /// Those that were opened without that flag later, each as it was then.
@@ -12,6 +12,8 @@ struct SynchronousFiles: Sendable {
     private var creations: [UInt32: (path: String, since: Int)] = [:]
     /// When files were born that had another name before they could be seen.
     private var births: [ClosedRange<Int>] = []
+    /// Whether an ordinary open has come since the latest creation. Their files must not be born in the same tick.
+    private var followsPlainOpen = false
 
     var count: Int { known.count + creations.count + births.count }
 
@@ -22,10 +24,15 @@ struct SynchronousFiles: Sendable {
 
     mutating func noteOpen(of path: String, by thread: UInt32, at time: Int) {
         if let file = SeenFile(at: path) { return add(file) }
-        creations[thread] = (path, time - Self.tickNanoseconds)
+        if followsPlainOpen { FileClock.awaitTick(after: time) }
+        followsPlainOpen = false
+        creations[thread] = (path, FileClock.now)
     }
 
-    mutating func notePlainOpen(of file: SeenFile) {
+    mutating func notePlainOpen(of file: @autoclosure () -> SeenFile?) {
+        followsPlainOpen = true
+        FileClock.awaitTick(after: births.last?.upperBound ?? 0)
+        guard count > 0, let file = file() else { return }
         if contains(file), reopened[file.identity] == nil { reopened[file.identity] = file.stamp }
     }
 
@@ -36,7 +43,7 @@ struct SynchronousFiles: Sendable {
         for (thread, creation) in creations {
             if let file = SeenFile(at: creation.path), file.identity.birth >= creation.since {
                 add(file)
-            } else if hasGoneOn(thread) {
+            } else if hasGoneOn(thread) || time > creation.since + Self.openNanoseconds {
                 births.append(creation.since...max(time, creation.since))
             } else {
                 continue
