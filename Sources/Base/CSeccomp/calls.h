@@ -26,7 +26,7 @@ extern long syscall(long number, ...);
 // The calls that a filter shows, in groups.
 #define CSECCOMP_SYNCS 1u
 #define CSECCOMP_SOCKETS 2u
-// Everything else that can make data durable, and each open for writing.
+// Everything else that can make data durable, each open for writing, and ftruncate.
 #define CSECCOMP_DURABILITY 4u
 
 // Only x86-64 has these calls.
@@ -65,6 +65,7 @@ static inline int cseccomp_watch(unsigned groups) {
         CSECCOMP_ON(SYS_io_uring_setup, others),
         CSECCOMP_ON(SYS_openat2, others),
         CSECCOMP_ON(SYS_creat, others),
+        CSECCOMP_ON(SYS_ftruncate, others),
         CSECCOMP_ON_FLAGS(SYS_open, 1, writing, others),
         CSECCOMP_ON_FLAGS(SYS_openat, 2, writing, others),
         CSECCOMP_ON_FLAGS(SYS_msync, 2, waiting, others),
@@ -92,6 +93,8 @@ enum cseccomp_kind {
     CSECCOMP_OPEN,
     // openat2, whose flags lie in memory.
     CSECCOMP_OPEN_HOW,
+    // ftruncate.
+    CSECCOMP_TRUNCATE,
     // io_submit.
     CSECCOMP_SUBMIT,
     // io_uring_setup.
@@ -110,7 +113,7 @@ struct cseccomp_call {
     uint64_t address;
     // The flags of an open, or where they lie.
     uint64_t flags;
-    // The bytes of that range.
+    // The bytes of that range, or a file's new size.
     uint64_t length;
 };
 
@@ -124,6 +127,7 @@ static inline enum cseccomp_kind cseccomp_kind_of(const struct seccomp_data *dat
     case SYS_bind: return CSECCOMP_BIND;
     case SYS_open: case SYS_creat: case SYS_openat: return CSECCOMP_OPEN;
     case SYS_openat2: return CSECCOMP_OPEN_HOW;
+    case SYS_ftruncate: return CSECCOMP_TRUNCATE;
     case SYS_io_submit: return CSECCOMP_SUBMIT;
     case SYS_io_uring_setup: return CSECCOMP_RING;
     default: return CSECCOMP_OTHER_SYNC;
@@ -141,6 +145,7 @@ static inline int cseccomp_next(int listener, struct cseccomp_call *call) {
         call->address = given[0];
         call->length = given[1];
     }
+    if (number == SYS_ftruncate) call->length = given[1];
     if (number == SYS_open || number == SYS_creat) {
         call->descriptor = -1;
         call->address = given[0];

@@ -144,6 +144,16 @@ final class SyncLedgerTests {
         #expect(["before", "file", "after"].map(read) == ["", "new", ""])
     }
 
+    @Test("a log that is trimmed raises a doubt only if its end wasn't synced", arguments: [false, true])
+    func trimmed(isSynced: Bool) throws {
+        try sync("one.....", times: 9)
+        let file = try write("one two.")
+        if isSynced { ledger?.note(syncOf: file, at: time) }
+        ledger?.note(trimOf: file, to: 7, at: SyncLedger.now)
+        truncate(file.path, 7)
+        #expect(try (losePower() == nil) == isSynced)
+    }
+
     @Test("copies keep to their budget, and large ones leave room for small ones")
     func budget() {
         var copies = SyncedCopies(of: folder)

@@ -140,7 +140,7 @@ final class PowerSupply: CallWatcher {
         var isTaken = false
         state.update { state in
             switch call.facts.kind {
-            case CSECCOMP_CONNECT, CSECCOMP_BIND: break
+            case CSECCOMP_CONNECT, CSECCOMP_BIND, CSECCOMP_TRUNCATE: break
             case CSECCOMP_FOREIGN: state.foreigners.insert(call.member)
             case CSECCOMP_RING:
                 state.hasDeniedRing = true

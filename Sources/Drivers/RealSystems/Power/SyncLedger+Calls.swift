@@ -15,6 +15,9 @@ extension SyncLedger {
         case CSECCOMP_SUBMIT: blindness = Self.submitNote
         case CSECCOMP_SYNCED_WRITE: noteSyncedWrite(call)
         case CSECCOMP_OPEN, CSECCOMP_OPEN_HOW: noteOpen(call, at: now)
+        case CSECCOMP_TRUNCATE:
+            guard let file = SeenFile(at: call.descriptorLink) else { break }
+            note(trimOf: file, to: Int(clamping: call.facts.length), at: now)
         default: break
         }
         guard synchronous.count > Self.mostFiles else { return }

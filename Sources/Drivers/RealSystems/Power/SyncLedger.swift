@@ -22,6 +22,12 @@ struct SyncLedger: Sendable {
         var syncs = 0
         /// The number of its first sync among all.
         var firstSync = 0
+        /// The size to which it was cut while all of it was synced, and the time by which that has surely happened.
+        var trim: (size: Int, until: Int)?
+
+        func hasAll(of file: SeenFile) -> Bool {
+            file.stamp == stamp || trim.map { file.stamp.size == $0.size && file.stamp.time <= $0.until } == true
+        }
     }
 
     static let mostFiles = 200_000
@@ -69,6 +75,14 @@ struct SyncLedger: Sendable {
         take(file, ranges: ranges, at: time)
     }
 
+    /// Many stores cut the unused end off a finished log, which needs no sync.
+    mutating func note(trimOf file: SeenFile, to size: Int, at time: Int) {
+        guard isLog(file.identity), size <= file.stamp.size, entries[file.identity]?.hasAll(of: file) == true else {
+            return
+        }
+        entries[file.identity]?.trim = (size, time + 1_000_000_000)
+    }
+
     mutating func noteSyncOfAll(at time: Int) {
         syncs += 1
         syncsOfAll += 1
@@ -90,6 +104,7 @@ struct SyncLedger: Sendable {
         let mayMatch = entry.syncs == 0 && entry.stamp == file.stamp && entry.firstChangeTime == file.changeTime
         if entry.syncs == 0 { entry.firstSync = syncs }
         entry.syncs += 1
+        entry.trim = nil
         entry.stamp = file.stamp
         entries[file.identity] = entry
         guard makesCopies, blindness == nil, !isLog(file.identity) else { return copies.remove(file.identity) }
@@ -122,7 +137,7 @@ struct SyncLedger: Sendable {
             return file.stamp.time > wholeTime ? .untold : .all
         }
         if isCertain, let path = copies.path(of: file.identity) { return .copy(path: path, entry.stamp) }
-        if file.stamp == entry.stamp { return .all }
+        if entry.hasAll(of: file) { return .all }
         return isCertain && file.stamp.size > entry.stamp.size ? .start(entry.stamp) : .untold
     }
 
