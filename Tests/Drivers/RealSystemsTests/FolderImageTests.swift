@@ -85,6 +85,18 @@ final class FolderImageTests {
         #expect(["synced", "other", "second"].map(read) == ["new", "old", isLinked ? "new" : nil])
     }
 
+    @Test("a snapshot is overtaken if the log goes before its sync", arguments: [false, true], [false, true])
+    func overtaken(isSynced: Bool, isDeleted: Bool) throws {
+        try write("old", to: "log")
+        try write("", to: "snapshot")
+        var image = try FolderImage(of: folder, keeping: []).advanced(by: SyncedData(files: [id("log")]))
+        try write("new", to: "snapshot")
+        if isSynced { image = try image.advanced(by: SyncedData(files: [id("snapshot")])) }
+        _ = isDeleted ? unlink(folder + "/log") : truncate(folder + "/log", 0)
+        image = try image.advanced(by: SyncedData(files: [id(isDeleted ? "" : "log")]))
+        #expect(image.overtaken == (isSynced ? [] : [id("snapshot")]))
+    }
+
     @Test("a rename stays beside a kept file, and so does a file that was synced before it came into the folder")
     func late() throws {
         try write("old", to: "kept")

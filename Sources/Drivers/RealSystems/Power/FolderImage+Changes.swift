@@ -58,6 +58,21 @@ extension FolderImage {
         return changes
     }
 
+    /// Whether a file that an earlier image has seen synced is gone, or shorter.
+    func hasDroppedData(of earlier: FolderImage) -> Bool {
+        earlier.everSynced.files.contains { id in
+            guard let old = earlier.copied[id], let size = old.version?.stamp.size else { return false }
+            return size > (copied[id]?.birth == old.birth ? copied[id]?.version?.stamp.size ?? 0 : 0)
+        }
+    }
+
+    var unsyncedFiles: [FileID] {
+        copied.compactMap { id, file in
+            guard let present = listing.files[id]?.stamp, present.size > 0 else { return nil }
+            return present == file.version?.stamp ? nil : id
+        }
+    }
+
     /// - Parameter time: in nanoseconds since 1970.
     func hasKeptWrite(after time: Int) -> Bool {
         FolderListing(of: folder).files.contains { kept.contains($0.key) && $0.value.stamp.time > time }

@@ -46,6 +46,8 @@ struct FolderImage: Sendable {
     /// The files of the copy, with their paths within it. A new file may get the ID of an old one, but not its birth.
     private(set) var copied: [FileID: (path: String, birth: Int, version: Version?)] = [:]
     private(set) var everSynced = SyncedData()
+    /// The files that still lacked their first sync when a synced file went or shrank.
+    private(set) var overtaken: Set<FileID> = []
     /// The latest change of each folder at the time of the copy.
     private var folderTimes: [String: Int] = [:]
     private var entries = 0
@@ -90,6 +92,13 @@ struct FolderImage: Sendable {
     ///
     /// Any sync makes all names durable, as it does on ext4. Data becomes durable only by a sync of its own file.
     func advanced(by synced: SyncedData) throws -> FolderImage {
+        var next = try copying(synced)
+        if next.hasDroppedData(of: self) { next.overtaken.formUnion(next.unsyncedFiles) }
+        next.overtaken = next.overtaken.filter { !next.everSynced.touches($0) }
+        return next
+    }
+
+    private func copying(_ synced: SyncedData) throws -> FolderImage {
         var next = self
         next.generation += 1
         next.everSynced = everSynced.union(synced)

@@ -30,10 +30,12 @@ struct SyncEvidence {
     private(set) var untested: Set<SyncDoubt> = []
     /// The kind of a write that has ended a trail because nothing was synced for it.
     private(set) var unsyncedKind: String?
+    private(set) var lateFile: String?
     private var areWritesRead = true
 
     mutating func add(_ trail: WriteTrail) {
         losses += 1
+        lateFile = lateFile ?? trail.lateFile
         areWritesRead = trail.writes.areRead
         writes += trail.count
         if trail.isComplete { isComplete = true }
@@ -51,6 +53,10 @@ struct SyncEvidence {
         }
         // A later write may have hidden its loss.
         if let unsyncedKind { return "\(unsyncedKind) was answered without a sync, though no read has shown a loss" }
+        if let lateFile, !isComplete {
+            return
+                "the loss of power tested only a late sync of $DATA\(Printable.line(lateFile)); add another 'power-off all'"
+        }
         guard isComplete else {
             return "too few writes were answered just before all nodes lost power, so their syncs weren't tested"
         }

@@ -48,6 +48,14 @@ struct Withholding: Sendable {
         return "power-off couldn't take unsynced changes from \(name), because \(reason)"
     }
 
+    /// The file whose sync waits, although the data that it may replace is gone already; nil if there is none.
+    var lateFile: String? {
+        let late = syncs.flatMap { $0.data.files.union($0.data.parts.keys) }.first {
+            image?.overtaken.contains($0) == true
+        }
+        return late.flatMap { image?.copied[$0]?.path }
+    }
+
     /// Holds each call but an ordinary open. Writes to a file that is opened with `O_DSYNC` would need no further call.
     mutating func take(_ call: HeldCall) -> Bool {
         if let passed = repeats.removeValue(forKey: call.facts.thread), call.repeats(passed) { return false }

@@ -8,6 +8,11 @@ import Measurement
 struct WriteFollower {
     private typealias Marks = [Int: FolderImage.Mark]
 
+    /// Ends the trail within a write, at a moment that may show a wrong order of syncs.
+    private struct LateSync: Error {
+        let path: String
+    }
+
     let cluster: ManagedCluster
     let power: PowerSupply
     let load: any BlackoutLoad
@@ -22,8 +27,18 @@ struct WriteFollower {
     var unheldWrites = 0
 
     mutating func follow(_ writes: BlackoutWrites) throws -> WriteTrail {
-        let start = MonotonicClock.now()
         var trail = WriteTrail(writes, members: struck.count, after: power.state.value.evidence, seed: power.seed)
+        do {
+            try follow(&trail)
+        } catch let late as LateSync {
+            trail.lateFile = late.path
+        }
+        if 2 * unheldWrites > trail.count { power.state.update { $0.hasUnheldLog = true } }
+        return trail
+    }
+
+    private mutating func follow(_ trail: inout WriteTrail) throws {
+        let start = MonotonicClock.now()
         var savedWrites = 0
         while savedWrites < 3, var write = try followOne(in: trail) {
             let timeShare = Double(MonotonicClock.now() - start) / Double(9 * power.stepNanoseconds)
@@ -37,8 +52,14 @@ struct WriteFollower {
             trail.reopen()
             savedWrites += 1
         }
-        if 2 * unheldWrites > trail.count { power.state.update { $0.hasUnheldLog = true } }
-        return trail
+    }
+
+    private func pass(_ member: Int) throws {
+        let state = power.state.value
+        if state.evidence.lateFile == nil, let path = state.withholdings[member]?.lateFile {
+            throw LateSync(path: path)
+        }
+        try cluster.passSyncs(of: member, power)
     }
 
     /// Stops members that have files with `O_DSYNC`, since any further write to one could save the last write.
@@ -134,7 +155,7 @@ struct WriteFollower {
         for _ in 0..<4 {
             let waiting = power.waitingMembers(among: struck)
             if waiting.isEmpty { break }
-            for member in waiting { try cluster.passSyncs(of: member, power) }
+            for member in waiting { try pass(member) }
             Pause.milliseconds(2)
         }
     }
@@ -163,7 +184,7 @@ struct WriteFollower {
             let step = load.step
             guard step == .underWay else { return step }
             guard let member = turns.next(among: waiting, at: MonotonicClock.now()) else { continue }
-            try cluster.passSyncs(of: member, power)
+            try pass(member)
             turns.notePass(of: member, at: MonotonicClock.now())
         }
         return .underWay

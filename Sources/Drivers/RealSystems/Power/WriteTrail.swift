@@ -46,6 +46,8 @@ struct WriteTrail {
     /// How often two writes have overlapped, and the number of single writes at the latest time.
     private(set) var overlaps = 0
     private var countAtOverlap = 0
+    /// See ``Withholding/lateFile``; nil unless that has cut the trail short.
+    var lateFile: String?
 
     init(_ writes: BlackoutWrites, members: Int, after earlier: SyncEvidence, seed: UInt64) {
         self.writes = writes
