@@ -114,6 +114,17 @@ extension MatrixExpansion {
         return faults.map { min($0.afterNanoseconds, .seconds(3_600)) + .seconds(15) }.max()
     }
 
+    /// A stale read needs hot keys, but the load would overwrite those before a loss of power shows an older loss.
+    func addColdKeys(to one: inout TrialMatrix, of entries: [CatalogueEntry]) throws(ScenarioError) {
+        let areStores = entries.allSatisfy {
+            $0.service.kinds.contains("put") && $0.client?.loadDefaults.keyCount == nil
+        }
+        guard areStores, entries.contains(where: { $0.file != nil }), matrix.faults.contains(where: \.value.cutsPower),
+            !one.has(.keys), !one.has(.keyCount)
+        else { return }
+        try one.setUnlessGiven(.keys, to: "hotspot:0.004,0.5")
+    }
+
     private var hasOtherSystems: Bool {
         matrix.systems.contains { (try? catalogue.entry(named: $0.value.system))?.cluster == nil }
     }

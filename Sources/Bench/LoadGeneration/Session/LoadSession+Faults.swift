@@ -18,7 +18,7 @@ extension LoadSession {
             case .client(let client, let fault) where share.clients.contains(client):
                 apply(fault, toClient: client - share.clients.lowerBound)
             case .heal: heal()
-            default: break
+            default: if fault.powerLoss != nil { leadUp?.losses -= 1 }
             }
             load.recorder.availability?.strike(fault, at: MonotonicClock.now())
             noteStrike()

@@ -29,6 +29,7 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
     var lateRelease: LateRelease?
     /// Nil unless all nodes are about to lose power.
     var blackout: Blackout?
+    var leadUp: PowerLossLeadUp?
     /// When each fault struck.
     var strikes: [UInt64] = []
     var isInterrupted = false

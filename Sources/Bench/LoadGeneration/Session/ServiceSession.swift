@@ -141,6 +141,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         side = SideRequests(of: session) { [invoke] in invoke($0, $1, $2, $3) }
         if releasesLate { session.lateRelease = side?.makeLateRelease() }
         if isThreatened { session.stakes = side?.makeStakes(promise: promise) }
+        session.leadUp = PowerLossLeadUp(plan)
         stakedWrites = session.stakes as? StakedWrites<Operation>
         return session
     }
@@ -210,6 +211,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         work[place].note = nil
         let ending = ProvidedService.ending(of: completion)
         if keepsOperations {
+            if session.leadUp != nil, case .answered = ending { session.noteAnswerBeforePowerLoss(at: now) }
             session.noteEndInBlackout(of: user, ending)
             if session.load.retries(user, after: ending, at: now) { return }
         }

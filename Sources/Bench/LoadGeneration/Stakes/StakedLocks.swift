@@ -5,7 +5,8 @@ import Records
 /// Keeps a ``StakedLock`` held across each fault.
 final class StakedLocks: Stakes {
     /// A new lock is taken at most four times in a lease, and its last requests may outlast that lease.
-    static let mostAtOnce = 8
+    static let mostAtOnce = 8 + mostEarly
+    private static let mostEarly = 4
     /// How long the first fault, and each later one, waits for a grant. Servers may be down after the first.
     private static let wait = (first: UInt64.seconds(2), later: UInt64.milliseconds(250))
     /// How long after the load the servers may take to grant a lock. A node that rejoins may cause an election.
@@ -17,6 +18,9 @@ final class StakedLocks: Stakes {
     /// The clients that ask for a held lock from a fault on. A node may grant it while it is cut off, or once it is back.
     private let rivals: [Int]
     private var all: [StakedLock] = []
+    /// Those that were taken long before a loss of power, and the ones among them that still wait for it.
+    private var early: [StakedLock] = []
+    private var unstruck: [StakedLock] = []
     /// Those that the present blackout has taken, and how often it has released them.
     private var ofBlackout: [StakedLock] = []
     private var withdrawals = 0
@@ -54,6 +58,19 @@ final class StakedLocks: Stakes {
         let lock = StakedLock(slot: slot, lease: lease, timeout: plan.timeoutNanoseconds, requests, at: now)
         all.append(lock)
         lock.take(at: now, until: deadline)
+    }
+
+    /// Holds two locks in turn, so that one is an eighth to a quarter of a lease old.
+    func placeEarly(at now: UInt64) {
+        let lease = plan.workload.leaseNanoseconds
+        if let latest = unstruck.last, now < latest.began + lease / 8 { return }
+        if unstruck.count > 1 { unstruck.removeFirst().withdraw {} }
+        early.removeAll(where: \.isIdle)
+        guard early.count < Self.mostEarly, let slot = freeSlot else { return }
+        let lock = StakedLock(slot: slot, lease: lease, timeout: plan.timeoutNanoseconds, requests, at: now)
+        early.append(lock)
+        unstruck.append(lock)
+        lock.take(at: now, until: now + plan.pace.timeout(Self.wait.later))
     }
 
     var blackoutWrites: BlackoutWrites? { BlackoutWrites(kinds: ["a grant"]) }
@@ -107,6 +124,7 @@ final class StakedLocks: Stakes {
     func noteStrike(at now: UInt64) {
         // Only a fault that threatens no lock comes unannounced, as one does that ends another.
         guard let fault = comingFault.take() else { return }
+        if !unstruck.isEmpty, plan.faults[fault.number].form?.powerLoss != nil { unstruck = [] }
         for lock in all { lock.note(fault: fault.number, at: fault.time) }
         all.last(where: \.isHeld)?.addRivals(rivals)
         if !rivals.isEmpty, let named = plan.faults[fault.number].separatedClients, !named.isEmpty {
@@ -126,18 +144,18 @@ final class StakedLocks: Stakes {
     }
 
     private var freeSlot: Int? {
-        let taken = all.filter { !$0.isIdle }.map(\.slot)
+        let taken = (all + early).filter { !$0.isIdle }.map(\.slot)
         return (0..<Self.mostAtOnce).first { !taken.contains($0) }
     }
 
     func settle(at now: UInt64, then done: @escaping () -> Void) {
         let end = now + plan.pace.timeout(Self.settlingNanoseconds)
-        for lock in all { lock.settle(at: now, until: end) }
+        for lock in all + early { lock.settle(at: now, until: end) }
         wait(at: now, until: end + plan.drainNanoseconds, then: done)
     }
 
     private func wait(at now: UInt64, until end: UInt64, then done: @escaping () -> Void) {
-        guard now < end, !all.allSatisfy(\.isOver) else { return done() }
+        guard now < end, !(all + early).allSatisfy(\.isOver) else { return done() }
         requests.setAlarm(now + Self.lookNanoseconds) { [self] in wait(at: $0, until: end, then: done) }
     }
 

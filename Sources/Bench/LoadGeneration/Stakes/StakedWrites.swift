@@ -18,8 +18,9 @@ final class StakedWrites<Operation>: Stakes {
     }
 
     private static var most: Int { 256 }
-    /// The further series of all blackouts. The sources have values for 1,000 series.
+    /// The further series of all blackouts. The sources have values for 2,000 series.
     private static var mostOfBlackouts: Int { 700 }
+    private static var mostEarly: Int { 1_000 }
     private static var mostFailures: Int { 16 }
     /// The time in which a fault takes effect.
     private static var strikeNanoseconds: UInt64 { .milliseconds(50) }
@@ -30,6 +31,9 @@ final class StakedWrites<Operation>: Stakes {
     private let series: (_ number: Int) -> [Stake]
     private var seriesCount = 1
     private var seriesOfBlackouts = 0
+    private var earlySeries = 0
+    /// When the next early write may go out; `.max` while one is under way.
+    private var earlyTime: UInt64 = 0
     /// The rest of each series that a ``Blackout`` has begun, the newest first: for this turn, and for the next.
     private var due: [ArraySlice<Stake>] = []
     private var later: [ArraySlice<Stake>] = []
@@ -60,7 +64,7 @@ final class StakedWrites<Operation>: Stakes {
         waitNanoseconds = .milliseconds(20) + 4 * plan.paceOfSurroundings.nanoseconds
     }
 
-    private var hasRoom: Bool { seriesCount - seriesOfBlackouts < Self.most }
+    private var hasRoom: Bool { seriesCount - seriesOfBlackouts - earlySeries < Self.most }
 
     private func nextSeries() -> [Stake] {
         seriesCount += 1
@@ -79,10 +83,21 @@ final class StakedWrites<Operation>: Stakes {
             return
         }
         placed.append(next)
-        latest = now
         // After the first fault the servers may be down, and waiting would prolong that.
-        deadline = now + waitNanoseconds + (placed.count == 2 ? .milliseconds(230) : 0)
+        deadline = now + waitNanoseconds + (latest == 0 ? .milliseconds(230) : 0)
+        latest = now
         send(next.write, placed.count - 1) { [self] _ in if latest == now { deadline = 0 } }
+    }
+
+    func placeEarly(at now: UInt64) {
+        guard now >= earlyTime, !isSettled, earlySeries < Self.mostEarly, let next = nextSeries().first else { return }
+        earlySeries += 1
+        earlyTime = .max
+        placed.append(next)
+        // They have to last until the last fault, which may come late.
+        let span = plan.warmUpNanoseconds + (plan.faults.last?.afterNanoseconds ?? 0)
+        let gap = max(.milliseconds(20), 2 * span / UInt64(Self.mostEarly))
+        send(next.write, earlySeries) { [self] _ in earlyTime = now + gap }
     }
 
     /// Later blackouts get fewer writes, so that the series last for many.

@@ -13,6 +13,9 @@ protocol Stakes: AnyObject {
     /// - Returns: the position of its kind in ``blackoutWrites``.
     func placeOneMore(_ role: BlackoutRole, then done: @escaping (BlackoutStep) -> Void) -> Int
 
+    /// May stake something that a checkpoint or a finished log has to keep until a loss of power.
+    func placeEarly(at now: UInt64)
+
     /// Whether that fault should wait.
     func isPlacing(at now: UInt64) -> Bool
 

@@ -88,6 +88,25 @@ struct StakedLockTests {
         return (server, stakes.heldAcross)
     }
 
+    @Test("a lock from long before a loss of power is asked for too", arguments: [false, true])
+    func early(forgets: Bool) throws {
+        let server = Server()
+        var plan = try RecordExamples.plan()
+        plan.faults = [try TimedFault(parsing: "30s power-off 0")]
+        let stakes = StakedLocks(plan, server.requests)
+        var old: Set<UInt16> = []
+        for step in UInt64(1)...300 {
+            stakes.placeEarly(at: server.now)
+            server.run(until: .milliseconds(100 * step))
+            if step == 290 { old = server.locked }
+        }
+        stakes.place(before: 0, at: server.now)
+        stakes.noteStrike(at: server.now)
+        if forgets { server.locked.subtract(old) }
+        server.run(until: .seconds(45))
+        #expect((server.overlaps > 0) == forgets && server.holds.isEmpty)
+    }
+
     @Test(
         "a forgotten lock gets two holders, whether the load or the lease ends first", arguments: [2, 30],
         [false, true])

@@ -1,0 +1,30 @@
+import ProtocolKit
+import Records
+
+/// The first generator's part in the time before a loss of power.
+struct PowerLossLeadUp {
+    /// Stakes count in no figure, so they must be few among the operations.
+    static let answersPerStake = 50
+
+    /// How often a node is still to lose power.
+    var losses: Int
+    var answers = 0
+
+    /// Nil without such a fault.
+    init?(_ plan: PlannedTrial) {
+        losses = plan.faults.count { $0.form?.powerLoss != nil }
+        guard losses > 0 else { return nil }
+    }
+}
+
+extension LoadSession {
+    @inline(never)
+    func noteAnswerBeforePowerLoss(at now: UInt64) {
+        guard blackout == nil, phase <= .window, let answers = leadUp?.answers, leadUp?.losses != 0 else { return }
+        leadUp?.answers += 1
+        guard answers % PowerLossLeadUp.answersPerStake == 0 else { return }
+        // The user's own bookkeeping comes first.
+        loop.alarms.set(at: now) { [unowned self] in if blackout == nil, phase <= .window { stakes?.placeEarly(at: $0) }
+        }
+    }
+}
