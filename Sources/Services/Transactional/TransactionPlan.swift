@@ -90,4 +90,6 @@ extension StoredValue {
 
 extension TransactionPlan: MixedOperation {
     package var writes: Bool { steps.contains { $0.action != .read } }
+    /// A transfer without funds commits after its reads.
+    package var alwaysWrites: Bool { writes && kind != .bank }
 }

@@ -154,6 +154,16 @@ final class SyncLedgerTests {
         #expect(try (losePower() == nil) == isSynced)
     }
 
+    @Test("a write is unsynced if no sync began while it was under way")
+    func times() {
+        var syncs = SyncTimes()
+        for time in [UInt64(10), 20, 90] { syncs.note(time) }
+        let writes: [Range<UInt64>] = [11..<19, 5..<25, 15..<25, 30..<40, 30..<95, 91..<99]
+        #expect(syncs.countUnsynced(writes) == 3)
+        syncs.forget(until: 20)
+        #expect(syncs.countUnsynced(writes) == 2)
+    }
+
     @Test("copies keep to their budget, and large ones leave room for small ones")
     func budget() {
         var copies = SyncedCopies(of: folder)

@@ -23,6 +23,8 @@ package struct BlackoutWrites: Sendable, Codable {
     /// The kinds that take turns, as in "a cas".
     package let kinds: [String]
     package var most = 200
+    /// When the users' latest writes before it were sent and answered.
+    package var earlier: [Range<UInt64>] = []
     /// False if they are the users' own, and the load has more than ``mostKeys``.
     package var areRead = true
     package static let mostKeys = 1_000_000
@@ -52,6 +54,12 @@ extension LoadSession {
     /// Nil if this generator makes no writes in a blackout.
     var blackoutWrites: BlackoutWrites? {
         guard blackout != nil, share.generator == 0 else { return nil }
+        var writes = possibleWrites
+        writes?.earlier = leadUp?.writes ?? []
+        return writes
+    }
+
+    private var possibleWrites: BlackoutWrites? {
         if let stakes { return stakes.blackoutWrites }
         // A user's hold of a lock is too short to show its loss.
         guard !load.recorder.kinds.contains(where: \.isFollowUp) else { return nil }

@@ -6,6 +6,10 @@ struct PowerLossLeadUp {
     /// Stakes count in no figure, so they must be few among the operations.
     static let answersPerStake = 50
 
+    private static let mostWrites = 100_000
+
+    /// See ``BlackoutWrites/earlier``.
+    private(set) var writes: [Range<UInt64>] = []
     /// How often a node is still to lose power.
     var losses: Int
     var answers = 0
@@ -15,13 +19,19 @@ struct PowerLossLeadUp {
         losses = plan.faults.count { $0.form?.powerLoss != nil }
         guard losses > 0 else { return nil }
     }
+
+    mutating func note(write: Range<UInt64>) {
+        if writes.count == Self.mostWrites { writes.removeFirst(Self.mostWrites / 2) }
+        writes.append(write)
+    }
 }
 
 extension LoadSession {
     @inline(never)
-    func noteAnswerBeforePowerLoss(at now: UInt64) {
+    func noteAnswerBeforePowerLoss(to operation: @autoclosure () -> Any?, sent: UInt64, at now: UInt64) {
         guard blackout == nil, phase <= .window, let answers = leadUp?.answers, leadUp?.losses != 0 else { return }
         leadUp?.answers += 1
+        if sent < now, (operation() as? any MixedOperation)?.alwaysWrites == true { leadUp?.note(write: sent..<now) }
         guard answers % PowerLossLeadUp.answersPerStake == 0 else { return }
         // The user's own bookkeeping comes first.
         loop.alarms.set(at: now) { [unowned self] in if blackout == nil, phase <= .window { stakes?.placeEarly(at: $0) }

@@ -211,7 +211,10 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         work[place].note = nil
         let ending = ProvidedService.ending(of: completion)
         if keepsOperations {
-            if session.leadUp != nil, case .answered = ending { session.noteAnswerBeforePowerLoss(at: now) }
+            if session.leadUp != nil, case .answered = ending {
+                session.noteAnswerBeforePowerLoss(
+                    to: pending[user].kept?.operation, sent: session.load.users[user].sent, at: now)
+            }
             session.noteEndInBlackout(of: user, ending)
             if session.load.retries(user, after: ending, at: now) { return }
         }

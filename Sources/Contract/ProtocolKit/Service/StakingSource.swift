@@ -49,6 +49,12 @@ package protocol RewritingSource: OperationSource {
 /// An operation whose kind doesn't say whether it writes.
 package protocol MixedOperation {
     var writes: Bool { get }
+    /// False if it may succeed without a change.
+    var alwaysWrites: Bool { get }
+}
+
+extension MixedOperation {
+    package var alwaysWrites: Bool { writes }
 }
 
 /// A write that shows only in a sum, where a write without an answer could make up for its loss.

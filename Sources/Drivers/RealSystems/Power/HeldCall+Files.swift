@@ -3,6 +3,8 @@ import Glibc
 import Records
 
 extension HeldCall {
+    var isSync: Bool { [CSECCOMP_FSYNC, CSECCOMP_MSYNC, CSECCOMP_OTHER_SYNC].contains(facts.kind) }
+
     var descriptorLink: String { "/proc/\(facts.thread)/fd/\(facts.descriptor)" }
 
     /// The file of its descriptor; nil if that can't be told.

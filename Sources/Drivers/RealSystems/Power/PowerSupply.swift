@@ -2,6 +2,7 @@ import Workload
 import CSeccomp
 import Deployments
 import Glibc
+import Measurement
 import ProtocolKit
 import Records
 
@@ -14,6 +15,8 @@ final class PowerSupply: CallWatcher {
         var comingLosses = 0
         /// Says which earlier changes a loss of power couldn't take.
         var sparedChanges: String?
+        /// How many of the users' writes were answered without a sync, before a loss of all members.
+        var unsyncedWrites = 0
         /// The members that have synced by `io_submit`, and those that have run a program for another architecture.
         var submitters: Set<Int> = []
         var foreigners: Set<Int> = []
@@ -40,6 +43,7 @@ final class PowerSupply: CallWatcher {
     let stepNanoseconds: UInt64
     /// By member. Each has a lock of its own, since it may be copying a file.
     let ledgers: [Guarded<SyncLedger?>]
+    private let syncTimes = Guarded(SyncTimes())
     private let plannedLosses: Int
     /// A user's command may write to a member's folder, and no filter sees its syncs.
     private let followsCommand: Bool
@@ -65,10 +69,16 @@ final class PowerSupply: CallWatcher {
 
     /// Call it when the member gets another folder.
     func endLedger(of member: Int) {
+        if !seesDurableWrites(of: member) { syncTimes.update { $0.forget(until: MonotonicClock.now()) } }
         ledgers[member].update {
             $0?.discardCopies()
             $0 = nil
         }
+    }
+
+    /// False if some may need no call that the filter shows.
+    private func seesDurableWrites(of member: Int) -> Bool {
+        ledgers[member].value.map { $0.blindness == nil && $0.synchronous.count == 0 } != false
     }
 
     /// The members that wait for a sync.
@@ -96,7 +106,10 @@ final class PowerSupply: CallWatcher {
 
     func note(_ trail: WriteTrail, at members: [Int]) {
         let isBlocked = blocksWrite(among: members)
+        let unsynced =
+            ledgers.indices.allSatisfy(seesDurableWrites) ? syncTimes.value.countUnsynced(trail.writes.earlier) : 0
         state.update { state in
+            state.unsyncedWrites = max(state.unsyncedWrites, unsynced)
             state.evidence.add(trail)
             if isBlocked { state.hasBlockedWrite = true }
         }
@@ -124,6 +137,10 @@ final class PowerSupply: CallWatcher {
             return "power-off can't hold back writes with O_DSYNC, so an answer that comes too early might not show; "
                 + "let the nodes use fdatasync to test that"
         }
+        if state.unsyncedWrites > 0 {
+            return "no node synced between request and answer for \(state.unsyncedWrites) of the load's writes; "
+                + "a loss of power at such a time would lose them"
+        }
         if state.hasBlockedWrite, !state.evidence.isComplete {
             return
                 "power-off can't follow a write that syncs by io_submit or RWF_DSYNC, or opens a new file with O_DSYNC"
@@ -137,6 +154,7 @@ final class PowerSupply: CallWatcher {
     func take(_ call: HeldCall) -> Bool {
         guard !call.isPlainSubmit else { return false }
         ledgers[call.member].update { $0?.note(call) }
+        if call.isSync { syncTimes.update { $0.note(MonotonicClock.now()) } }
         var isTaken = false
         state.update { state in
             switch call.facts.kind {

@@ -63,7 +63,7 @@ struct Withholding: Sendable {
             imaged[place] = call
             return true
         }
-        if [CSECCOMP_FSYNC, CSECCOMP_MSYNC, CSECCOMP_OTHER_SYNC].contains(call.facts.kind) {
+        if call.isSync {
             let data = SyncedData(of: call)
             syncs.append((call, data))
             synced = synced.union(data)
