@@ -228,7 +228,7 @@ struct EmulationTests {
             ("raft --fault '1s loss 0.1'", "add --runtime simulator"), ("raft --retry breaker", "needs an open loop"),
             ("raft --retry hedge --rate 10 --mix put", "none to hedge"),
             ("raft --sync-latency 2s@150%", "share of the syncs"),
-            ("raft --fault 'every 5s kill leader'", "times as long as the period"),
+            ("raft --duration 5s --fault 'every 5s kill leader'", "times as long as the period"),
             ("raft --fault 'every 1s heal'", "can't be repeated"), ("raft --fault '1s pause c16'", "names client c16"),
         ])
     func refused(line: String, message: String) async throws {

@@ -31,12 +31,23 @@ struct PlanningTests {
 
     @Test(
         "real servers get time to recover from a loss of power, and so do the systems beside them",
-        arguments: [(["redis", "raft"], 17), (["raft"], 5), (["redis", "--duration", "4s"], 4)] as [([String], UInt64)])
+        arguments: [(["redis", "raft"], 21), (["raft"], 10), (["redis", "--duration", "4s"], 4)] as [([String], UInt64)]
+    )
     func powerWindow(words: [String], seconds: UInt64) async throws {
         let flags = ["--fault", "2s power-off all for 1s", "--dry-run", "--format", "json"]
         let result = try await Command.run(["run"] + words + flags)
         let plan = try JSONDecoder().decode(Plan.self, from: Data(result.output.utf8))
         #expect(Set(plan.trials.map(\.windowNanoseconds)) == [seconds * 1_000_000_000])
+    }
+
+    @Test(
+        "the default window grows only for faults that it can't hold",
+        arguments: [("2s pause 0 for 2s", 5), ("2s pause 0 for 5s", 12), ("every 5s pause 0", 15)] as [(String, UInt64)]
+    )
+    func lateFault(fault: String, seconds: UInt64) async throws {
+        let result = try await Command.run(["run", "raft", "--fault", fault, "--dry-run", "--format", "json"])
+        let plan = try JSONDecoder().decode(Plan.self, from: Data(result.output.utf8))
+        #expect(plan.trials.map(\.windowNanoseconds) == [seconds * 1_000_000_000])
     }
 
     @Test("list prints the catalogue as JSON")

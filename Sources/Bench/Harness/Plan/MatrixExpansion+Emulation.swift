@@ -109,9 +109,12 @@ extension MatrixExpansion {
     var windowForFaults: UInt64? {
         let faults = matrix.faults.map(\.value)
         if faults.first?.cue != nil { return FaultCue.usualWindowNanoseconds }
+        guard let end = faults.map(\.end).max(), end <= .seconds(3_600) else { return nil }
         // Real servers take seconds to lose power, and to recover.
-        guard hasOtherSystems, faults.contains(where: \.cutsPower) else { return nil }
-        return faults.map { min($0.afterNanoseconds, .seconds(3_600)) + .seconds(15) }.max()
+        if faults.contains(where: \.cutsPower) { return end + .seconds(hasOtherSystems ? 18 : 7) }
+        let usual = TrialDefaults.windowNanoseconds
+        let fits = faults.allSatisfy { $0.end < usual || ($0.origin != nil && $0.end == usual) }
+        return fits ? nil : end + usual
     }
 
     /// A stale read needs hot keys, but the load would overwrite those before a loss of power shows an older loss.

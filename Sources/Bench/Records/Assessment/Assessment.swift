@@ -157,7 +157,10 @@ package enum Assessment {
         guard record.endsWithoutService || TrialValidity.hasErrors(record) else { return }
         // A node that restarts without a log breaks most promises.
         let lacksLog = record.plan.setsDurability && record.plan.durability == .memory
-        let advice = "a killed node stayed down, so add a restart" + (lacksLog ? " and --durability synced" : "")
+        let isLate = record.faults.contains { $0.fault.hasPrefix("restart") && $0.failure != nil }
+        let remedy =
+            isLate ? "since its restart was missed" : "so add a restart" + (lacksLog ? " and --durability synced" : "")
+        let advice = "a killed node stayed down, \(remedy)"
         for place in record.verdicts.indices where record.plan.isJudged {
             guard let reason = record.verdicts[place].verdict.reason else { continue }
             record.verdicts[place].verdict = .unknown(reason: "\(reason); \(advice)")

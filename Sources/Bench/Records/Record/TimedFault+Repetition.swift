@@ -70,7 +70,7 @@ extension TimedFault {
         let periods = window / period
         guard (2...Self.mostOccurrences + 1).contains(periods) else {
             throw FaultTextError(
-                repeated: origin, "the window must be 2 to \(Self.mostOccurrences + 1) times as long as the period")
+                repeated: origin, "--duration must be 2 to \(Self.mostOccurrences + 1) times as long as the period")
         }
         return (1..<periods).flatMap { number in
             [TimedFault(after: number * period, text, origin: origin)]
@@ -104,6 +104,12 @@ extension TimedFault {
 
     /// The repeated fault that this one stems from, without its times: `kill all`.
     package var repeatedText: String? { origin.flatMap { try? Repetition(parsing: $0) }?.text }
+
+    /// The time of its ending, if it has one. For a repeated fault, the end of the period after its first time.
+    package var end: UInt64 {
+        let length = origin != nil ? afterNanoseconds : (try? FaultPhrase(text))?.length ?? 0
+        return afterNanoseconds + min(length, .max - afterNanoseconds)
+    }
 
     /// Whether it is a `power-off`, also of several nodes or for some time.
     package var cutsPower: Bool { (try? FaultPhrase(text))?.verb == "power-off" }

@@ -22,7 +22,7 @@ extension TrialSetting {
     package static let duration = TrialSetting(
         name: "duration", reading: .init(into: \.windowNanoseconds) { $0.duration(10_000_000...86_400_000_000_000) },
         help: "The length of the measured window.",
-        usual: "5s, more for a real power-off, 1s to 5s for a ring, up to 700ms in a comparison, or 1s in a search",
+        usual: "5s, more if the faults need it, 1s to 5s for a ring, up to 700ms in a comparison, or 1s in a search",
         example: "500ms, 10s, 2m",
         isLoad: true,
         values: { [DurationText.write($0.windowNanoseconds)] },
