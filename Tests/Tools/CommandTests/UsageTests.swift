@@ -58,7 +58,7 @@ struct UsageTests {
     func faults() async throws {
         let result = try await Command.run(["list", "faults"])
         #expect(result.status == 0, "\(result.testDescription)")
-        let parts = result.output.components(separatedBy: "In simulations only")
+        let parts = result.output.components(separatedBy: "They take these in the simulator")
         #expect(parts.count == 2 && parts[0].contains("kill 0 at votes-in") && parts[1].contains("bit flip 0"))
         #expect(try await Command.run(["list", "keydb"]).output.hasPrefix("resp: "))
     }

@@ -54,13 +54,14 @@ package struct FaultListing: Codable, Sendable {
             whose command finds the leader's address in $COORDBENCH_LEADER.
 
             Real systems and system files take kill, power-off, wipe, pause, partition,
-            one-way, delay and slow disk. On sockets, coordbench's own algorithms take
-            wipe with --durability synced, and these:
+            one-way, delay and slow disk. coordbench's own algorithms take these:
 
             \(table(faults.filter(\.isForRuns)))
-            In simulations only, as in 'run --runtime simulator --fault "1s loss 0.1"':
+            They take these in the simulator, as in 'run --runtime simulator --fault "1s loss 0.1"':
 
             \(table(faults.filter { !$0.isForRuns }))
+            Those that can replace a node also take wipe on sockets, with --durability synced.
+
             """
     }
 }

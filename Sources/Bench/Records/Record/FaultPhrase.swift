@@ -10,9 +10,11 @@ struct FaultPhrase {
 
     private static let spellings: [(typed: String, meant: String)] = [
         (", ", ","), ("->", ">"), (" > ", ">"), (" |", "|"), ("| ", "|"), ("poweroff", "power-off"),
-        ("power off", "power-off"),
+        ("power off", "power-off"), (" the ", " "), (" node ", " "), (" nodes ", " "), (" and ", ","),
         ("former leader", FaultResolver.formerLeader), ("old leader", FaultResolver.formerLeader),
     ]
+
+    private static let synonyms = ["crash": "kill", "isolate": "partition"]
 
     /// Without the length.
     private var words: [String]
@@ -38,9 +40,21 @@ struct FaultPhrase {
                 throw FaultTextError(text, "'for' takes a time of at most a day, such as 1s")
             }
         }
+        completeWords()
         for target in targets.isEmpty ? [""] : targets where words != ["restart"] {
             _ = try Fault(parsing: self.text(for: target)) { _ in NodeID(0) }
         }
+    }
+
+    /// Takes `crash 0`, `kill 0 1`, `isolate leader` and `slow disk 0 10x` for what they mean.
+    private mutating func completeWords() {
+        guard words.count > 1, let last = words.last else { return }
+        words[0] = Self.synonyms[verb] ?? verb
+        if Self.verbsForSeveral.contains(verb), words.dropFirst().allSatisfy({ Int($0) != nil }) {
+            words = [verb, words.dropFirst().joined(separator: ",")]
+        }
+        if verb == "partition", words.count == 2, !last.contains("|") { words[1] += "|\(Self.rest)" }
+        if verb == "slow", last.last == "x" { words[words.count - 1] = "x" + last.dropLast() }
     }
 
     /// Turns `n1`, the name of a node's host, into the node's number.

@@ -48,6 +48,11 @@ public struct TimedFault: Sendable, Hashable, Codable {
                 words.remove(at: at)
                 throw FaultTextError(text, "its time comes first, as in '\(time) \(words.joined(separator: " "))'")
             }
+            if parts.count == 2, parts[0].first?.isNumber == true {
+                let digits = parts[0].prefix { $0.isNumber || $0 == "." }
+                let time = Quantity.duration(String(parts[0].dropLast())) == nil ? digits + "s" : parts[0].dropLast()
+                throw FaultTextError(text, "'\(parts[0])' isn't a time; write it as '\(time) \(parts[1])'")
+            }
             // If the fault itself is invalid, report that instead of the missing time.
             if Self.command(in: text) == nil { _ = try FaultPhrase(text) }
             throw FaultTextError(missingTimeIn: text)
