@@ -176,7 +176,8 @@ struct TextRenderer {
                 text += [String(repeating: " ", count: place) + "^"] + wrapped(words)
             }
         }
-        if told.count > Self.mostMarks { text.append("The page marks \(told.count - Self.mostMarks) more events.") }
+        let untold = told.count - Self.mostMarks
+        if untold > 0 { text.append("The page marks \(untold) more \(untold == 1 ? "event" : "events").") }
         return text.joined(separator: "\n")
     }
 

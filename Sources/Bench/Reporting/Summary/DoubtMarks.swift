@@ -39,7 +39,7 @@ extension Validity.Reason {
         let meaning =
             switch self {
             case .generatorLimited: "the load generator was late or too busy"
-            case .serverLost: "a server ended although no fault was planned"
+            case .serverLost: "a server ended although no fault had killed it"
             case .stoodStill: "a server or the generator stalled for a while"
             case .notSteady: "rate or latency drifted, so another run may differ"
             case .noisyHost: "other work or a CPU quota took the processors"

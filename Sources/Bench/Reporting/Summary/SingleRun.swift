@@ -107,7 +107,7 @@ struct SingleRun {
             clauses.isEmpty ? "\(story.capitalisedSentence)." : "After \(story), \(clauses.joined(separator: "; "))."
         let hold =
             row.plan.losesPower && !row.plan.runsInSimulator && !clauses.isEmpty && noOutage == nil
-            ? " That may include the time for which syncs were held before." : ""
+            ? " The outage may include the time in which syncs were held before the loss." : ""
         return effects + hold + (noOutage.map { " \($0)" } ?? "")
     }
 

@@ -123,7 +123,7 @@ struct ViolationStory {
         table.rows = (operations + struck).sorted { $0.0 < $1.0 }.map(\.1)
         let left = example.events.count - events.count
         if left > 0 { table.caption = "The details have \(left) more operations between these." }
-        if record.plan.followsEvents, shown.count < earlier.count {
+        if shown.count < (record.plan.followsEvents ? earlier : since).count {
             table.caption = ("Only \(shown.count) of \(earlier.count) faults are shown. " + table.caption).trimmed
         }
         table.columns[1].priority = 1
