@@ -140,6 +140,14 @@ final class FolderImageTests {
         #expect(changes.unsynced == ["/early": 1, "/both": 1, "/idle": 0])
     }
 
+    @Test("a new file without data changes only the names")
+    func emptyFile() throws {
+        let image = try FolderImage(of: folder, keeping: [])
+        let mark = image.mark()
+        try write("", to: "log")
+        #expect(image.changes(since: mark, mapped: []).left == [""])
+    }
+
     @Test("a rename after the last sync is an unsynced change")
     func unsyncedName() throws {
         try write("old", to: "state")

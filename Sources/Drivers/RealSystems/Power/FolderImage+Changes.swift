@@ -38,6 +38,8 @@ extension FolderImage {
                 continue
             }
             let version = copied[id]?.version
+            // A new log has nothing to lose yet.
+            if version == nil, file.stamp.size == 0 { continue }
             // A write to mapped memory may leave the file's time as it is.
             let isMapped =
                 everSynced.parts[id] != nil || (everSynced.touches(id) && mapped.contains(folder + file.path))
