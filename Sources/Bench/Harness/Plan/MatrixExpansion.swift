@@ -42,7 +42,9 @@ struct MatrixExpansion {
             if one.mix.isEmpty, one.population.isEmpty, let shared = Self.sharedMix(of: entries) {
                 one.mix = [Placed(shared, at: .builtIn)]
             }
-            try addColdKeys(to: &one, of: entries)
+            if systems.allSatisfy({ $0.value.outside?.takesHotKeys != false }) {
+                try addColdKeys(to: &one, of: entries)
+            }
             if !one.has(.keys),
                 let shared = Self.sharedKeyCount(
                     of: entries, hasFaults: !matrix.faults.isEmpty, connects: !one.connect.isEmpty)

@@ -122,6 +122,19 @@ struct PowerLossTests {
         #expect(run.result.status == (way == "sound" ? 0 : 4), "\(run.result.testDescription)")
     }
 
+    @Test("only a linearizable store gets hot and cold keys", arguments: ["linearizable", "session"])
+    func coldKeys(promise: String) async throws {
+        try await TemporaryFolder.with { folder in
+            try OwnSystem.smallStore("durable.py", way: "fsync", nodes: 1).replacing("linearizable", with: promise)
+                .write(
+                    to: folder.appending(path: "mine.yaml"), atomically: true, encoding: .utf8)
+            let words = ["run", "mine.yaml", "--fault", "1s power-off all", "--dry-run", "--format", "json"]
+            let result = try await Command.run(words, in: folder)
+            #expect(result.status == 0, "\(result.testDescription)")
+            #expect(result.output.contains("hotspot") == (promise == "linearizable"))
+        }
+    }
+
     @Test("a staked cas may miss a key whose writes have failed")
     func failedStakes() async throws {
         let run = try await OwnSystem(client: .adapter, lie: "full").run(
