@@ -27,6 +27,14 @@ struct PowerLossLeadUp {
 }
 
 extension LoadSession {
+    /// Takes an operation that has a follow-up. Unless it is one itself, it is a grant, which needs a sync.
+    @inline(never)
+    func noteHoldBeforePowerLoss(by user: Int, at now: UInt64) {
+        let own = load.users[user]
+        guard blackout == nil, own.sent < now, !load.recorder.kinds[Int(own.kind)].isFollowUp else { return }
+        leadUp?.note(write: own.sent..<now)
+    }
+
     @inline(never)
     func noteAnswerBeforePowerLoss(to operation: @autoclosure () -> Any?, sent: UInt64, at now: UInt64) {
         guard blackout == nil, phase <= .window, let answers = leadUp?.answers, leadUp?.losses != 0 else { return }

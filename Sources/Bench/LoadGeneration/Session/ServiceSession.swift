@@ -226,6 +226,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         var pause: UInt64?
         if let (next, delay) = work[place].source.followUp(note, completion) {
             (pending[user].followUp, pause) = (next, delay)
+            if keepsOperations, ProvidedService.holdsLocks { session.noteHoldBeforePowerLoss(by: user, at: now) }
         }
         if let next = session.load.end(user, ending, followUpAfter: pause, at: now) { send(next, at: now, in: session) }
     }
