@@ -7,7 +7,7 @@ from small_http import serve
 
 way = os.environ["WAY"]
 os.chdir(os.environ["DATA"])
-log = open("log", "a+")
+log = os.fdopen(os.open("log", os.O_RDWR | os.O_CREAT | os.O_APPEND), "a+")
 with open("checkpoint", "a+") as old:
     old.seek(0)
     log.seek(0)
