@@ -120,7 +120,7 @@ extension MatrixExpansion {
     /// A stale read needs hot keys, but the load would overwrite those before a loss of power shows an older loss.
     func addColdKeys(to one: inout TrialMatrix, of entries: [CatalogueEntry]) throws(ScenarioError) {
         let areStores = entries.allSatisfy {
-            $0.service.kinds.contains("put") && $0.client?.loadDefaults.keyCount == nil
+            $0.service.profile.overwrites?.isEmpty == false && $0.client?.loadDefaults.keyCount == nil
         }
         guard areStores, entries.contains(where: { $0.file != nil }), matrix.faults.contains(where: \.value.cutsPower),
             !one.has(.keys), !one.has(.keyCount)
