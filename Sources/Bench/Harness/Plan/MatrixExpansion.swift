@@ -175,7 +175,7 @@ struct MatrixExpansion {
         if !TrialSetting.transaction.matters(to: trial) { trial.workload.transaction = nil }
         trial.faults = try faults(trial, system)
         try normalise(&trial, one, entry)
-        if one.mix.isEmpty, trial.losesPower { trial.extraWrites = system.outside?.extraWrites }
+        if matrix.mix.isEmpty, trial.losesPower { trial.extraWrites = system.outside?.extraWrites }
         let threads = min(one.threads.first?.value ?? 1, trial.clients)
         if threads > 1, TrialSetting.threads.matters(to: trial) { trial.threads = threads }
         try checkEmulation(&trial, one, system, at: place)
