@@ -10,8 +10,6 @@ package protocol ConfiguredSystem: Sendable {
     var startNote: String? { get }
     /// The writes that a loss of power should test besides those of the default mix; nil for none.
     var extraWrites: [ExtraWrite]? { get }
-    /// False if its checker gives all keys the same time, which is too little for a few hot ones.
-    var takesHotKeys: Bool { get }
 
     func hasLeader(among members: Int) -> Bool
     func objection(to plan: PlannedTrial) -> String?
@@ -22,7 +20,6 @@ package protocol ConfiguredSystem: Sendable {
 
 extension ConfiguredSystem {
     package var extraWrites: [ExtraWrite]? { nil }
-    package var takesHotKeys: Bool { true }
 }
 
 /// A system that a user's package adds to the catalogue.

@@ -42,9 +42,7 @@ struct MatrixExpansion {
             if one.mix.isEmpty, one.population.isEmpty, let shared = Self.sharedMix(of: entries) {
                 one.mix = [Placed(shared, at: .builtIn)]
             }
-            if systems.allSatisfy({ $0.value.outside?.takesHotKeys != false }) {
-                try addColdKeys(to: &one, of: entries)
-            }
+            try addColdKeys(to: &one, of: entries)
             if !one.has(.keys),
                 let shared = Self.sharedKeyCount(
                     of: entries, hasFaults: !matrix.faults.isEmpty, connects: !one.connect.isEmpty)

@@ -47,6 +47,7 @@ public enum ConsistencyChecker {
     ) -> ConsistencyFinding {
         let deadline = ContinuousClock.now + budget.time
         var finding = ConsistencyFinding.correct
+        var undecided: [KeyGroup] = []
         for (position, group) in groups.enumerated() {
             let now = ContinuousClock.now
             if now >= deadline, position > 0 {
@@ -73,8 +74,12 @@ public enum ConsistencyChecker {
                 return .violated(few.violation(of: model, key: group[0].key, reason))
             case .unknown(let reason):
                 if case .correct = finding { finding = .unknown(reason: "key \(group[0].key): \(reason)") }
+                undecided.append(group)
             }
         }
-        return finding
+        // A few hot keys get the time that many cold ones have left.
+        let rest = Budget(time: deadline - ContinuousClock.now, memoBytes: budget.memoBytes)
+        guard !undecided.isEmpty, 2 * undecided.count <= groups.count, rest.time > .zero else { return finding }
+        return eachByItself(undecided, model, rest)
     }
 }

@@ -84,7 +84,6 @@ struct DescribedSystem<ProvidedService: DescribedService>: ConfiguredSystem, Slo
     var startNote: String? { nil }
     var usualMembers: Int { setup.file.nodes }
     var countsElections: Bool { setup.countsElections }
-    var takesHotKeys: Bool { setup.promise == nil || setup.promise == ConsistencyModel.linearizable.rawValue }
 
     var extraWrites: [ExtraWrite]? {
         if let lender = setup.lender {

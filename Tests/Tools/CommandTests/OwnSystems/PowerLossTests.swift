@@ -122,7 +122,7 @@ struct PowerLossTests {
         #expect(run.result.status == (way == "sound" ? 0 : 4), "\(run.result.testDescription)")
     }
 
-    @Test("only a linearizable store gets hot and cold keys", arguments: ["linearizable", "session"])
+    @Test("a store gets hot and cold keys", arguments: ["linearizable", "session"])
     func coldKeys(promise: String) async throws {
         try await TemporaryFolder.with { folder in
             try OwnSystem.smallStore("durable.py", way: "fsync", nodes: 1).replacing("linearizable", with: promise)
@@ -131,7 +131,7 @@ struct PowerLossTests {
             let words = ["run", "mine.yaml", "--fault", "1s power-off all", "--dry-run", "--format", "json"]
             let result = try await Command.run(words, in: folder)
             #expect(result.status == 0, "\(result.testDescription)")
-            #expect(result.output.contains("hotspot") == (promise == "linearizable"))
+            #expect(result.output.contains("hotspot"))
         }
     }
 
