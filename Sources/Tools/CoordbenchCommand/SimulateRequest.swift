@@ -30,7 +30,7 @@ enum RequestedFaults {
         if let cued = timed.first(where: { $0.cue != nil }) {
             throw FaultTextError("\(cued)", "a simulation needs a fixed time, such as 2s")
         }
-        var expansion = FaultExpansion(nodes: nodes)
+        var expansion = FaultExpansion(nodes: nodes, isSimulated: true)
         let all = try timed.sorted { $0.afterNanoseconds < $1.afterNanoseconds }.flatMap { try expansion.expand($0) }
         return try FaultScript.read(
             all.map { "@\(DurationText.write($0.afterNanoseconds)) \($0.text)" }.joined(separator: "; "))

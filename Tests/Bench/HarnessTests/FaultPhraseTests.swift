@@ -36,6 +36,10 @@ struct FaultPhraseTests {
             ("1s partition leader|followers; 2s loss 10%", "1 partition 0|rest; 2 loss 0.1"),
             ("1s kill 1; 2s kill all; 3s restart", "1 kill 1; 2 kill 0; 2 kill 2; 3 restart 0; 3 restart 2"),
             ("1s kill follower; 2s pause all for 1s", "1 kill 1; 2 pause 0; 2 pause 2; 3 resume 2; 3 resume 0"),
+            (
+                "1s kill leader; 2s power-off all for 1s",
+                "1 kill 0; 2 power-off 0; 2 power-off 1; 2 power-off 2; 3 restart 0; 3 restart 1; 3 restart 2"
+            ),
             ("1s isolate the leader for 1s; 3s crash node 1", "1 partition 0|rest; 2 heal; 3 kill 1"),
             ("1s slow disk leader 10x; 2s kill 0 1", "1 slow disk 0 x10; 2 kill 0; 2 kill 1"),
             ("1s kill holder for 1s", "1 kill c0; 2 restart c0"),

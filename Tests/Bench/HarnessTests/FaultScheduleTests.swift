@@ -84,10 +84,18 @@ struct FaultScheduleTests {
         arguments: [
             ("kill 0", "pause 0", "was down"), ("kill 0", "heal", "no link"), ("pause 0", "pause 0", "already"),
             ("pause 0", "resume 1", "wasn't paused"), ("disk full 0", "restart 0", "was full"),
+            ("kill 0", "power-off 0", "was down"),
         ])
     func idle(first: String, second: String, reason: String) throws {
         #expect(try run("1ms \(first); 2ms \(second)")[1].failure?.contains(reason) == true)
         #expect(cluster.applied.count == 1)
+    }
+
+    @Test("a dead node loses power beside one that runs", arguments: [0, 1])
+    func deadNodeLosesPower(dead: Int) throws {
+        cluster.diesAt = 0
+        try run("1ms kill \(dead); 2ms power-off 0; 2ms power-off 1")
+        #expect(cluster.applied == ["1 kill \(dead)", "2 power-off 0", "2 power-off 1"])
     }
 
     @Test("a fault that the cluster refuses isn't in force")

@@ -36,7 +36,7 @@ final class SyncLedgerTests {
     /// Returns what stands against a pass.
     private func losePower(meanwhile: () throws -> Void = {}) throws -> String? {
         var withholding = Withholding(folder: folder)
-        try withholding.takeImage(keeping: [], after: &ledger, isPaused: false)
+        try withholding.takeImage(keeping: [], after: &ledger, isStopped: false)
         try meanwhile()
         let doubt = withholding.sparedChanges
         ledger?.discardCopies()

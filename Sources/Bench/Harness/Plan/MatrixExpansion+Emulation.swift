@@ -12,7 +12,7 @@ extension MatrixExpansion {
     func occurrences(in trial: PlannedTrial) throws(ScenarioError) -> [Placed<TimedFault>] {
         var timed = try Self.expand(matrix.faults) { try $0.occurrences(within: trial.windowNanoseconds) }
         try placeCues(of: &timed, in: trial)
-        var expansion = FaultExpansion(nodes: trial.nodes)
+        var expansion = FaultExpansion(nodes: trial.nodes, isSimulated: trial.runsInSimulator)
         return try Self.expand(timed.sorted { $0.value.afterNanoseconds < $1.value.afterNanoseconds }) {
             try expansion.expand($0)
         }

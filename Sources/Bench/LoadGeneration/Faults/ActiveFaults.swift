@@ -26,7 +26,7 @@ struct ActiveFaults {
         nodes.filter { state(of: $0, in: target) == .up && !resolver.isPaused($0) }.map { Int($0.rawValue) }
     }
 
-    private func state(of node: NodeID, in target: any FaultTarget) -> NodeState {
+    func state(of node: NodeID, in target: any FaultTarget) -> NodeState {
         target.state(of: Int(node.rawValue)) ?? (dead.contains(node) ? .down : .up)
     }
 

@@ -127,9 +127,10 @@ package struct FaultSchedule {
             electionDeadline = nil
             left.removeFirst()
             if next.needsStake { target.prepare(forFault: records.count) }
+            let continuesLoss = completesLatest(next) && records.last?.failure == nil
             latest = (next, leader)
             let isNamed = letter.map { give($0, to: leader, target) } ?? true
-            let record = inject(letters.numbered(text), leader: leader, target)
+            let record = inject(letters.numbered(text), leader: leader, continuesLoss: continuesLoss, target)
             records.append(record)
             endWait(lacksLeader: !isNamed, target)
             // A node loses power only at the end of that fault's work.
@@ -223,13 +224,20 @@ package struct FaultSchedule {
         return cues.leader(among: running, target)
     }
 
-    private mutating func inject(_ text: String, leader: NodeID?, _ target: any FaultTarget) -> FaultRecord {
+    /// - Parameter continuesLoss: whether it belongs to a loss of power that has just struck another node.
+    private mutating func inject(_ text: String, leader: NodeID?, continuesLoss: Bool, _ target: any FaultTarget)
+        -> FaultRecord
+    {
         var record = FaultRecord(fault: text, afterNanoseconds: target.now &- start)
         do {
             let resolved = try active.resolver.resolve(text, leader: leader)
             let fault = resolved.fault
             (record.fault, record.role) = ("\(fault)", resolved.role)
-            record.failure = active.obstacle(to: fault, before: left, in: target)
+            let companions = fault.powerLoss == nil ? [] : companions(of: resolved)
+            // A dead node loses power only beside one that runs, whose syncs are tested.
+            if !continuesLoss, !companions.contains(where: { active.state(of: $0, in: target) == .up }) {
+                record.failure = active.obstacle(to: fault, before: left, in: target)
+            }
             guard record.failure == nil else { return record }
             var others: [UInt64]?
             if case .restart(let node) = fault, !followsEvents {
@@ -238,7 +246,7 @@ package struct FaultSchedule {
                 record.afterNanoseconds = target.now &- start
             }
             if fault.powerLoss != nil {
-                try target.cutPower(fault, number: records.count, along: companions(of: resolved))
+                try target.cutPower(fault, number: records.count, along: companions)
             } else {
                 try target.apply(fault)
             }

@@ -3,12 +3,18 @@ import ProtocolKit
 /// Turns faults that name several nodes into one for each node. It takes a schedule's faults in the order of their times.
 package struct FaultExpansion {
     private let nodes: Int?
+    private let isSimulated: Bool
     /// The nodes or roles that each earlier fault has stopped, and that are still down.
     private var down: [[String]] = []
     private var paused: [[String]] = []
 
-    /// - Parameter nodes: nil if their number isn't known.
-    package init(nodes: Int?) { self.nodes = nodes }
+    /// - Parameters:
+    ///   - nodes: nil if their number isn't known.
+    ///   - isSimulated: whether a killed node has lost its unsynced data already.
+    package init(nodes: Int?, isSimulated: Bool = false) {
+        self.nodes = nodes
+        self.isSimulated = isSimulated
+    }
 
     package mutating func expand(_ fault: TimedFault) throws(FaultTextError) -> [TimedFault] {
         guard fault.command == nil else { return [fault] }
@@ -37,6 +43,8 @@ package struct FaultExpansion {
         case .syncError, .diskFull, .lostSuffix, .tornWrite:
             down.append(phrase.text.split(separator: " ").suffix(1).map(String.init))
         case let form? where form.killedNode != nil:
+            // A killed node still has unsynced data to lose.
+            if form.powerLoss != nil, !isSimulated, phrase.targets == [FaultPhrase.all] { down = [] }
             Self.spare(down, among: &targets, of: phrase)
             down.append(targets)
             endPauses(of: targets, areAll: phrase.targets == [FaultPhrase.all])

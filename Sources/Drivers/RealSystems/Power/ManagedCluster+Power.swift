@@ -40,6 +40,7 @@ extension ManagedCluster {
 
     /// Kills a member whose syncs are withheld, and gives it its image back.
     func cutPower(of member: Int, isTorn: Bool) throws {
+        if let power, members.with({ $0[member].groups.isEmpty }) { try takeImage(ofDead: member, power) }
         guard let power, let latest = power.state.value.withholdings[member]?.image else {
             throw DeploymentError("node \(member) was down")
         }
@@ -50,6 +51,16 @@ extension ManagedCluster {
         if isTorn { try power.state.update { try image.tear(&$0.random) } }
         try image.restore()
         beginLedger(of: member)
+    }
+
+    private func takeImage(ofDead member: Int, _ power: PowerSupply) throws {
+        var withholding = Withholding(folder: realFolder(of: member))
+        try power.ledgers[member].update { try withholding.takeImage(keeping: [], after: &$0, isStopped: true) }
+        power.state.update {
+            $0.withholdings[member] = withholding
+            $0.sparedChanges = $0.sparedChanges ?? withholding.sparedChanges
+            $0.comingLosses -= 1
+        }
     }
 
     /// Lets members go on whose turn to die hasn't come, because the window has ended.
@@ -76,7 +87,7 @@ extension ManagedCluster {
             let isPaused = members.with { $0[member].isPaused }
             var withholding = Withholding(folder: realFolder(of: member))
             try power.ledgers[member].update {
-                try withholding.takeImage(keeping: kept, after: &$0, isPaused: isPaused)
+                try withholding.takeImage(keeping: kept, after: &$0, isStopped: isPaused)
             }
             power.state.update { $0.withholdings[member] = withholding }
             return open

@@ -22,7 +22,7 @@ struct Withholding: Sendable {
     /// The real path of its folder.
     let folder: String
 
-    mutating func takeImage(keeping kept: Set<FolderImage.FileID>, after ledger: inout SyncLedger?, isPaused: Bool)
+    mutating func takeImage(keeping kept: Set<FolderImage.FileID>, after ledger: inout SyncLedger?, isStopped: Bool)
         throws
     {
         ledger?.makesCopies = false
@@ -30,8 +30,8 @@ struct Withholding: Sendable {
         image = try FolderImage(of: folder, keeping: kept) { file in
             guard let ledger else { return .all }
             let remains = ledger.remains(of: file)
-            // A pause may come between a write and its sync.
-            if remains == .untold, !isPaused || !ledger.isLog(file.identity) {
+            // A pause or a kill may come between a write and its sync.
+            if remains == .untold, !isStopped || !ledger.isLog(file.identity) {
                 spared.append((file, ledger.isLog(file.identity), ledger.obstacle(at: file)))
             }
             return remains
