@@ -17,6 +17,8 @@ final class PowerSupply: CallWatcher {
         var sparedChanges: String?
         /// How many of the users' writes were answered without a sync, before a loss of all members.
         var unsyncedWrites = 0
+        /// Whether a file with `O_DSYNC` may have made those durable.
+        var hasSynchronousFiles = false
         /// The members that have synced by `io_submit`, and those that have run a program for another architecture.
         var submitters: Set<Int> = []
         var foreigners: Set<Int> = []
@@ -69,16 +71,16 @@ final class PowerSupply: CallWatcher {
 
     /// Call it when the member gets another folder.
     func endLedger(of member: Int) {
-        if !seesDurableWrites(of: member) { syncTimes.update { $0.forget(until: MonotonicClock.now()) } }
+        noteSynchronousFiles(of: member)
         ledgers[member].update {
             $0?.discardCopies()
             $0 = nil
         }
     }
 
-    /// False if some may need no call that the filter shows.
-    private func seesDurableWrites(of member: Int) -> Bool {
-        ledgers[member].value.map { $0.blindness == nil && $0.synchronous.count == 0 } != false
+    private func noteSynchronousFiles(of member: Int) {
+        guard let ledger = ledgers[member].value, ledger.synchronous.count > 0 else { return }
+        state.update { $0.hasSynchronousFiles = true }
     }
 
     /// The members that wait for a sync.
@@ -106,8 +108,8 @@ final class PowerSupply: CallWatcher {
 
     func note(_ trail: WriteTrail, at members: [Int]) {
         let isBlocked = blocksWrite(among: members)
-        let unsynced =
-            ledgers.indices.allSatisfy(seesDurableWrites) ? syncTimes.value.countUnsynced(trail.writes.earlier) : 0
+        let unsynced = syncTimes.value.countUnsynced(trail.writes.earlier)
+        ledgers.indices.forEach(noteSynchronousFiles)
         state.update { state in
             state.unsyncedWrites = max(state.unsyncedWrites, unsynced)
             state.evidence.add(trail)
@@ -137,13 +139,14 @@ final class PowerSupply: CallWatcher {
             return "power-off can't hold back writes with O_DSYNC, so an answer that comes too early might not show; "
                 + "let the nodes use fdatasync to test that"
         }
-        if state.unsyncedWrites > 0 {
-            return "no node synced between request and answer for \(state.unsyncedWrites) of the load's writes; "
-                + "a loss of power at such a time would lose them"
-        }
         if state.hasBlockedWrite, !state.evidence.isComplete {
             return
                 "power-off can't follow a write that syncs by io_submit or RWF_DSYNC, or opens a new file with O_DSYNC"
+        }
+        if state.unsyncedWrites > 0 {
+            return "no node synced between request and answer for \(state.unsyncedWrites) of the load's writes; "
+                + "a loss of power at such a time would lose them"
+                + (state.hasSynchronousFiles ? ", unless they went to a file with O_DSYNC" : "")
         }
         guard state.longestNanoseconds != nil, !state.hasMetWrites else {
             return state.evidence.gap ?? state.sparedChanges
@@ -154,7 +157,7 @@ final class PowerSupply: CallWatcher {
     func take(_ call: HeldCall) -> Bool {
         guard !call.isPlainSubmit else { return false }
         ledgers[call.member].update { $0?.note(call) }
-        if call.isSync { syncTimes.update { $0.note(MonotonicClock.now()) } }
+        if call.isSync || call.facts.kind == CSECCOMP_SUBMIT { syncTimes.update { $0.note(MonotonicClock.now()) } }
         var isTaken = false
         state.update { state in
             switch call.facts.kind {

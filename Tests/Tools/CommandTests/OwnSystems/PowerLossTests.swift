@@ -12,6 +12,21 @@ struct PowerLossTests {
         )
     }
 
+    private func lockServer(_ way: String) -> String {
+        """
+        service: lock
+        promise: exclusive
+        options: {way: \(way)}
+        nodes: 1
+        start: \(OwnSystem.python("durable.py"))
+        client:
+          http:
+            acquire: {method: PUT, path: /locks/$LOCK, body: $OWNER $LEASE_MS, busy: 409}
+            release: {method: PUT, path: /locks/$LOCK, body: $OWNER 0, not-held: 409}
+
+        """
+    }
+
     @Test(
         "a store that doesn't sync loses writes",
         arguments: Tier.sample(1, of: ["none", "mapped", "wrong-page"])
@@ -72,23 +87,25 @@ struct PowerLossTests {
         "a lock server that syncs too early or not always loses a held lock",
         arguments: Tier.sample(1, of: [("too-early", Int32(4)), ("skips", 4), ("fsync", 0)]))
     func locks(way: String, status: Int32) async throws {
-        let file = """
-            service: lock
-            promise: exclusive
-            options: {way: \(way)}
-            nodes: 1
-            start: \(OwnSystem.python("durable.py"))
-            client:
-              http:
-                acquire: {method: PUT, path: /locks/$LOCK, body: $OWNER $LEASE_MS, busy: 409}
-                release: {method: PUT, path: /locks/$LOCK, body: $OWNER 0, not-held: 409}
-
-            """
         let run = try await OwnSystem.run(
-            file,
+            lockServer(way),
             "--clients 2 --think 5ms --warm-up 0s --duration 4s --timeout 20s --lease 20s "
                 + "--fault '200ms power-off all for 100ms'")
         #expect(run.result.status == status, "\(run.result.testDescription)")
+    }
+
+    @Test(
+        "a server that skips syncs only under the load is no pass, also beside a file with O_SYNC",
+        arguments: Tier.sample(1, of: ["store", "lock"]))
+    func unsyncedLoad(service: String) async throws {
+        let way = "lazy-start"
+        let run = try await OwnSystem.run(
+            service == "lock" ? lockServer(way) : OwnSystem.smallStore("durable.py", way: way, nodes: 1),
+            "--clients 1 --think 5ms --warm-up 0s --duration 4s --timeout 20s --fault '1s power-off all for 100ms' "
+                + (service == "lock" ? "--lease 20s" : "--key-count 4"))
+        let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
+        // On a busy machine, the loss of power meets one of those writes.
+        #expect(verdict.isViolated || verdict.reason?.contains("no node synced") == true, "\(verdict)")
     }
 
     @Test("deletes are tested though the load has none", arguments: Tier.sample(1, of: ["lazy-deletes", "fsync"]))

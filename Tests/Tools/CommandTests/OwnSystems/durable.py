@@ -24,6 +24,8 @@ writes = itertools.count(1)
 other = os.open(os.environ["DATA"] + "/other", os.O_RDWR | os.O_CREAT)
 if way == "unused-dsync":
     os.open(path, os.O_WRONLY | os.O_DSYNC)
+if way == "lazy-start":
+    os.open(os.environ["DATA"] + "/manifest", os.O_WRONLY | os.O_CREAT | os.O_SYNC)
 
 
 def append(line, is_new):
@@ -38,6 +40,9 @@ def append(line, is_new):
         os.pwritev(log, [line], end, os.RWF_DSYNC if way == "flagged" else 0)
     if way == "fsync" or (way == "skips" and next(writes) % 7) or (way in ("new-keys", "early-overwrites") and is_new):
         os.fdatasync(log)
+    elif way == "lazy-start":
+        if is_new or next(writes) > 8:
+            os.fsync(log)
     elif way == "lazy-deletes" and not line.endswith(b" deleted\n"):
         os.fsync(log)
     elif way == "other-file":
