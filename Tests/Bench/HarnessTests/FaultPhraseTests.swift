@@ -40,6 +40,9 @@ struct FaultPhraseTests {
                 "1s kill leader; 2s power-off all for 1s",
                 "1 kill 0; 2 power-off 0; 2 power-off 1; 2 power-off 2; 3 restart 0; 3 restart 1; 3 restart 2"
             ),
+            ("1s Kill Leader", "1 kill 0"),
+            ("1s slow disk all x2", "1 slow disk 0 x2; 1 slow disk 1 x2; 1 slow disk 2 x2"),
+            ("1s slow disk 0,2 x2 for 1s", "1 slow disk 0 x2; 1 slow disk 2 x2; 2 slow disk 0 x1; 2 slow disk 2 x1"),
             ("1s isolate the leader for 1s; 3s crash node 1", "1 partition 0|rest; 2 heal; 3 kill 1"),
             ("1s slow disk leader 10x; 2s kill 0 1", "1 slow disk 0 x10; 2 kill 0; 2 kill 1"),
             ("1s kill holder for 1s", "1 kill c0; 2 restart c0"),
@@ -47,12 +50,13 @@ struct FaultPhraseTests {
     func expanded(script: String, faults: String) throws { #expect(try written(script) == faults) }
 
     @Test(
-        "a time in the wrong place gets advice that works",
+        "a near miss gets advice that works",
         arguments: [
             ("kill leader at 2s for 1s", "'2s kill leader for 1s'"), ("1s pause leader 2s", "'for 2s'"),
             ("2 kill 1", "'2s kill 1'"), ("20ms: kill 1", "'20ms kill 1'"),
+            ("1s delay leader>rest 9ms", "'delay 0>1 9ms'"), ("1s slow disk followers x2", "'slow disk 1,2 x2'"),
         ])
-    func misplacedTime(script: String, advice: String) {
+    func nearMiss(script: String, advice: String) {
         let error = #expect(throws: FaultTextError.self) { try written(script) }
         #expect(error?.description.hasSuffix(advice) == true)
     }

@@ -226,6 +226,7 @@ struct EmulationTests {
             ("raft --sync-latency 5ms --durability memory", "needs durability synced"),
             ("raft --rtt 1ms --isolation shared", "isolation processes"), ("mcs --rtt 1ms", "rtt has no effect"),
             ("raft --fault '1s loss 0.1'", "add --runtime simulator"), ("raft --retry breaker", "needs an open loop"),
+            ("raft --fault '1s loss 0.1' --fault '2s run: true'", "the simulator takes no 'run:' fault"),
             ("raft --retry hedge --rate 10 --mix put", "none to hedge"),
             ("raft --sync-latency 2s@150%", "share of the syncs"),
             ("raft --duration 5s --fault 'every 5s kill leader'", "times as long as the period"),

@@ -167,6 +167,7 @@ extension MatrixExpansion {
         if entry.cluster?.system.linksOnDemand == true, trial.linkBytesPerSecond != nil {
             return "the simulator has no bandwidth for links that are made on first use"
         }
+        if trial.faults.contains(where: { $0.command != nil }) { return "the simulator takes no 'run:' fault" }
         if catalogue.job != nil { return "the simulator runs in one process; start it without MPI" }
         if trial.clients > Self.mostSimulatedClients {
             return "the simulator takes at most \(Self.mostSimulatedClients) clients"

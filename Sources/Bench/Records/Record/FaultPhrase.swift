@@ -24,7 +24,7 @@ struct FaultPhrase {
     init(_ text: String) throws(FaultTextError) {
         words = Self.spellings.reduce(text) { $0.replacing($1.typed, with: $1.meant) }.split(separator: " ").map(
             String.init)
-        words = words.map(Self.withoutHostNames)
+        words = words.enumerated().map(Self.withoutCapitals).map(Self.withoutHostNames)
         if words.count == 3, Self.verbsForSeveral.contains(words[0]), words[2].last?.isLetter == true,
             Quantity.duration(words[2]) != nil
         {
@@ -41,6 +41,7 @@ struct FaultPhrase {
             }
         }
         completeWords()
+        try refuseGroups(in: text)
         for target in targets.isEmpty ? [""] : targets where words != ["restart"] {
             _ = try Fault(parsing: self.text(for: target)) { _ in NodeID(0) }
         }
@@ -55,6 +56,24 @@ struct FaultPhrase {
         }
         if verb == "partition", words.count == 2, !last.contains("|") { words[1] += "|\(Self.rest)" }
         if verb == "slow", last.last == "x" { words[words.count - 1] = "x" + last.dropLast() }
+    }
+
+    /// A slow node or link keeps its role, so a group of roles would strike the same one again and again.
+    private func refuseGroups(in typed: String) throws(FaultTextError) {
+        if verb == "slow", !namesFixedNodes, targets.count > 1 || needsNodeCount {
+            throw FaultTextError(typed, "name several nodes by their numbers, as in '\(text(for: "1,2"))'")
+        }
+        guard ["delay", "clog"].contains(verb), words.count == 3 else { return }
+        let ends = words[1].split(separator: ">").map(String.init)
+        if words[1].contains(",") || ends.contains(where: [Self.all, Self.rest, Self.followers].contains) {
+            throw FaultTextError(typed, "write one fault for each link, as in '\(verb) 0>1 \(words[2])'")
+        }
+    }
+
+    /// A system's own roles and crash points keep their spelling.
+    private static func withoutCapitals(place: Int, word: String) -> String {
+        let known = [all, followers, ClusterRoles.leader, ClusterRoles.follower, "for", "disk"]
+        return place == 0 || known.contains(word.lowercased()) ? word.lowercased() : word
     }
 
     /// Turns `n1`, the name of a node's host, into the node's number.
@@ -73,9 +92,16 @@ struct FaultPhrase {
 
     /// The nodes, roles or clients as they are written; empty for a fault that takes no list of them.
     var targets: [String] {
-        guard Self.verbsForSeveral.contains(verb), words.count > 1 else { return [] }
-        return words[1].split(separator: ",", omittingEmptySubsequences: false).map(String.init)
+        guard let targetPlace else { return [] }
+        return words[targetPlace].split(separator: ",", omittingEmptySubsequences: false).map(String.init)
     }
+
+    private var targetPlace: Int? {
+        if words.starts(with: ["slow", "disk"]), words.count > 2 { return 2 }
+        return Self.verbsForSeveral.contains(verb) && words.count > 1 ? 1 : nil
+    }
+
+    private var namesFixedNodes: Bool { targets.allSatisfy { $0 == Self.all || Int($0) != nil } }
 
     var needsNodeCount: Bool { targets.contains(Self.all) || targets.contains(Self.followers) }
 
@@ -94,7 +120,9 @@ struct FaultPhrase {
     /// The fault of one target.
     func text(for target: String) -> String {
         if let sides { return "partition \(sides.first)|\(Self.rest)" }
-        return targets.isEmpty ? text : ([verb, target] + words.dropFirst(2)).joined(separator: " ")
+        var single = words
+        if let targetPlace { single[targetPlace] = target }
+        return single.joined(separator: " ")
     }
 
     /// The sides of a partition. If one stands for all others, it is the second.
@@ -126,7 +154,7 @@ struct FaultPhrase {
         case let form? where form.powerLoss != nil: return "restart \(words[1])"
         case .pause, .client(_, .pause): return "resume \(words[1])"
         case .partition, .oneWay, .delay: return "heal"
-        case .slowDisk(let node, _) where !hasRoles: return "slow disk \(node) x1"
+        case .slowDisk where namesFixedNodes: return "slow disk \(words[2]) x1"
         case .loss, .duplicate, .reorder: return "\(verb) 0"
         case .order(.join(let node)) where !hasRoles: return "leave \(node)"
         case .order(.leave(let node)) where !hasRoles: return "join \(node)"
