@@ -62,7 +62,7 @@ struct WriteTrailTests {
         #expect(ends[3] > 20)
     }
 
-    @Test("writes that nobody reads are no evidence")
+    @Test("a write counts as evidence only if its key is read afterwards")
     func unread() {
         var writes = Self.writes
         writes.areRead = false

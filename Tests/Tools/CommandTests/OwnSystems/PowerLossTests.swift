@@ -74,6 +74,19 @@ struct PowerLossTests {
     }
 
     @Test(
+        "a node that was killed earlier loses only its unsynced data", .enabled(if: Tier.isAll),
+        arguments: ["sound", "unsynced-note"])
+    func killedNode(way: String) async throws {
+        let run = try await OwnSystem.run(
+            OwnSystem.smallStore("synced_cluster.py", way: way, nodes: 3),
+            "--clients 1 --think 5ms --warm-up 0s --timeout 20s "
+                + "--fault 'served+300ms kill 2' --fault 'served+50ms power-off all for 10ms'")
+        let record = try #require(run.records.first, "\(run.result.testDescription)")
+        #expect(record.verdict.isCorrect == (way == "sound"), "\(run.result.testDescription)")
+        #expect((record.incidents ?? []).map(\.node) == (way == "sound" ? [] : [2]))
+    }
+
+    @Test(
         "nothing durable is taken away",
         arguments: Tier.sample(2, of: ["fsync", "dsync", "reopen", "flagged", "msync"]) + (Tier.isAll ? ["syncfs"] : [])
     )
@@ -129,8 +142,8 @@ struct PowerLossTests {
     }
 
     @Test(
-        "a checkpoint that was synced before it was flushed is lost, also after a restart",
-        arguments: Tier.sample(1, of: ["unflushed", "sound"]))
+        "a checkpoint that is synced too early or too late is lost, also after a restart",
+        arguments: Tier.sample(1, of: ["unflushed", "late", "sound"]))
     func checkpoint(way: String) async throws {
         let run = try await OwnSystem.run(
             OwnSystem.smallStore("checkpoints.py", way: way, nodes: 1),

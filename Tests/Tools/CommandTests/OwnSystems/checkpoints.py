@@ -1,5 +1,6 @@
-"""A store with a sound log, which it replaces by a checkpoint once. $WAY says how that is synced."""
+"""A store with a sound log, which it replaces by a checkpoint. $WAY says how that is synced."""
 
+import itertools
 import os
 import threading
 
@@ -14,6 +15,7 @@ with open("checkpoint", "a+") as old:
     is_due = os.path.getsize("checkpoint") == 0
     data = dict(line.split(" ", 1) for line in (old.read() + log.read()).splitlines())
 lock = threading.Lock()
+writes = itertools.count(1)
 
 
 def write_checkpoint():
@@ -26,6 +28,16 @@ def write_checkpoint():
     os.fsync(log.fileno())
 
 
+def drop_log_too_early():
+    with open("draft", "w") as file:
+        file.writelines(f"{key} {value}\n" for key, value in data.items())
+        file.flush()
+        log.truncate(0)
+        os.fsync(log.fileno())
+        os.fsync(file.fileno())
+    os.replace("draft", "checkpoint")
+
+
 def handle(key, value, _):
     global is_due
     with lock:
@@ -35,7 +47,10 @@ def handle(key, value, _):
             print(key, value, file=log, flush=True)
             os.fsync(log.fileno())
             data[key] = value
-        if is_due and is_overwritten:
+        if way == "late":
+            if value is not None and next(writes) % 3 == 0:
+                drop_log_too_early()
+        elif is_due and is_overwritten:
             is_due = False
             write_checkpoint()
         return (200, data[key]) if key in data else (404, "")

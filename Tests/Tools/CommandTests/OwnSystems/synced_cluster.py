@@ -1,13 +1,15 @@
 """Node 0 serves a store, and all nodes log its writes. Node 0 recovers from its own log alone.
 
-$WAY names what is special about the write of an old key.
+$WAY names what is special about the write of an old key, or about node 2.
 """
 
 import os
 import socket
+import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 from small_http import serve
 
@@ -18,12 +20,18 @@ data = dict(line.split(" ", 1) for line in os.pread(log, 64 << 20, 0).decode().s
 listener = socket.create_server((os.environ["HOST"], int(os.environ["PEER_PORT"])))
 lock = threading.Lock()
 pool = ThreadPoolExecutor(64)
+note = Path(os.environ["DATA"], "note")
+if note.exists() and not note.read_text():
+    sys.exit("the note is empty")
 
 
 def follow():
     while True:
         with listener.accept()[0] as link:
             os.write(log, link.makefile("rb").readline())
+            if way == "unsynced-note" and os.environ["ID"] == "2":
+                note.with_name("draft").write_text("needed at the start")
+                note.with_name("draft").replace(note)
             os.fdatasync(log)
 
 
