@@ -128,14 +128,20 @@ package final class ProcessGroup {
         status & 0x7F == 0 ? "with exit code \(status >> 8 & 0xFF)" : "by signal \(status & 0x7F)"
     }
 
-    /// The last lines of a command's output, indented.
+    /// The last lines of a command's output, indented. Go names the cause of a crash before a long trace, so that is added.
     package static func lastLines(of output: String, command: String = "") -> String {
-        var bytes = [UInt8](repeating: 0, count: 2048)
+        var bytes = [UInt8](repeating: 0, count: 16 << 10)
         let file = open(output, O_RDONLY | O_CLOEXEC)
         let count = pread(file, &bytes, bytes.count, off_t(max(0, (AtomicFile.size(of: output) ?? 0) - bytes.count)))
         if file >= 0 { close(file) }
-        let lines = String(decoding: bytes.prefix(max(0, count)), as: UTF8.self).split(whereSeparator: \.isNewline)
-        return lines.suffix(8).map { line in
+        let end = bytes.prefix(max(0, count))
+        let linesOf = { (part: ArraySlice<UInt8>) in
+            String(decoding: part, as: UTF8.self).split(whereSeparator: \.isNewline)
+        }
+        var lines = Array(linesOf(end.suffix(2048)).suffix(8))
+        let cause = linesOf(end).last { $0.count < 1024 && ($0.hasPrefix("panic: ") || $0.hasPrefix("fatal error: ")) }
+        if let cause, !lines.contains(cause) { lines = [cause, "..."] + lines }
+        return lines.map { line in
             let scalars = line.unicodeScalars.map { $0.properties.generalCategory == .control ? " " : $0 }
             return "    " + Credentials.hidden(in: String(String.UnicodeScalarView(scalars)), printedBy: command)
         }.joined(separator: "\n")
