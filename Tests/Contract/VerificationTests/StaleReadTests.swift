@@ -29,4 +29,11 @@ struct StaleReadTests {
         let budget = ConsistencyChecker.Budget(time: .seconds(60))
         #expect(ConsistencyChecker.check(history: history, model: .sequential, budget: budget).isCorrect)
     }
+
+    @Test("a hot key with writes in doubt is proved to keep the session guarantees", .slow)
+    func session() {
+        let history = LaggingStore(keys: 4, lag: 300, casShare: 0.3, unansweredShare: 0.02).history(seed: 1)
+        let budget = ConsistencyChecker.Budget(time: .seconds(240))
+        #expect(ConsistencyChecker.check(history: history, model: .session, budget: budget).isCorrect)
+    }
 }

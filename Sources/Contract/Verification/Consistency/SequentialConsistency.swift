@@ -13,19 +13,8 @@ enum SequentialConsistency {
     static func check(_ groups: [KeyGroup], _ budget: ConsistencyChecker.Budget) -> ConsistencyFinding {
         let deadline = ContinuousClock.now + budget.time
         if let violation = violation(groups) { return .violated(violation) }
-        var some = budget
-        some.time = budget.time / 4
-        if case .correct = LinearizabilityChecker.check(groups, some) { return .correct }
-        let retried = Set(groups.flatMap(retriedPuts))
-        if !retried.isEmpty {
-            let simpler = SequentialHistory(groups, without: retried)
-            var timely = TimelyOrder(simpler, deadline: min(deadline, ContinuousClock.now + budget.time / 4))
-            if timely.exists() { return .correct }
-        }
-        let history = SequentialHistory(groups)
-        var timely = TimelyOrder(history, deadline: min(deadline, ContinuousClock.now + budget.time / 2))
-        if timely.exists() { return .correct }
-        var search = SequentialSearch(history, deadline: deadline, memoBytes: budget.memoBytes)
+        if hasSimpleOrder(groups, deadline: deadline, memoBytes: budget.memoBytes) { return .correct }
+        var search = SequentialSearch(SequentialHistory(groups), deadline: deadline, memoBytes: budget.memoBytes)
         switch search.judge() {
         case .holds, .notApplicable: return .correct
         case .unknown(let reason): return .unknown(reason: reason)
@@ -37,6 +26,21 @@ enum SequentialConsistency {
             }
             return .violated(few.violation(of: .sequential, key: nil, reason))
         }
+    }
+
+    /// Tests 2 and 3. False proves nothing.
+    static func hasSimpleOrder(_ groups: [KeyGroup], deadline: ContinuousClock.Instant, memoBytes: Int) -> Bool {
+        let time = max(.zero, deadline - ContinuousClock.now)
+        let quarter = ConsistencyChecker.Budget(time: time / 4, memoBytes: memoBytes)
+        if case .correct = LinearizabilityChecker.check(groups, quarter) { return true }
+        let retried = Set(groups.flatMap(retriedPuts))
+        if !retried.isEmpty {
+            let simpler = SequentialHistory(groups, without: retried)
+            var timely = TimelyOrder(simpler, deadline: min(deadline, ContinuousClock.now + time / 4))
+            if timely.exists() { return true }
+        }
+        var timely = TimelyOrder(SequentialHistory(groups), deadline: min(deadline, ContinuousClock.now + time / 2))
+        return timely.exists()
     }
 
     /// The unanswered puts of a value that an answered put has written too.

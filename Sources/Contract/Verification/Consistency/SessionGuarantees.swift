@@ -10,6 +10,9 @@
 /// Writes to *different* keys are unconstrained. Real time plays no part: a session may see another's write before that
 /// one began, but not its own.
 enum SessionGuarantees {
+    /// The search decides so few operations sooner than the tests that might avoid it.
+    private static let shortHistory = 32
+
     static func judge(
         _ group: KeyGroup, deadline: ContinuousClock.Instant, memoBytes: Int
     ) -> KeyJudgement {
@@ -19,6 +22,11 @@ enum SessionGuarantees {
         let versions = KeyVersions(group)
         if let contradiction = contradiction(group, versions) { return contradiction }
         if versions.isComplete, !versions.hasNeighbours { return .holds }
+        if group.count > shortHistory,
+            SequentialConsistency.hasSimpleOrder([group], deadline: deadline, memoBytes: memoBytes)
+        {
+            return .holds
+        }
         var search = SequentialSearch(SequentialHistory([group]), deadline: deadline, memoBytes: memoBytes)
         return search.judge()
     }
