@@ -27,7 +27,8 @@ struct WriteTrailTests {
 
     private func lose(
         members: Int = 1, pace: Double = 0.02, seed: UInt64 = 0, after earlier: SyncEvidence = SyncEvidence(),
-        overlap: [Int]? = nil, leftByOverlap: Set<String> = [], _ store: (Request) -> [Int: FolderImage.Changes]
+        overlap: [Int]? = nil, batch: ((Request, _ overlaps: Int) -> [Int: FolderImage.Changes])? = nil,
+        _ store: (Request) -> [Int: FolderImage.Changes]
     ) -> (last: Request, evidence: SyncEvidence) {
         var trail = WriteTrail(Self.writes, members: members, after: earlier, seed: seed)
         while true {
@@ -38,9 +39,13 @@ struct WriteTrailTests {
             let write = FollowedWrite(kind: kind, rotation: rotation, store(request))
             if trail.goesOn(after: write, timeShare: Double(request.number) * pace) {
                 let second = overlap.map {
-                    FollowedWrite(kind: 0, rotation: 0, request.sync(on: $0, leaving: leftByOverlap))
+                    FollowedWrite(kind: 0, rotation: 0, request.sync(on: $0))
                 }
-                if !trail.wantsOverlap || trail.goesOn(afterOverlap: second ?? write) { continue }
+                guard trail.wantsOverlap else { continue }
+                if trail.goesOn(afterOverlap: second ?? write) {
+                    let last = batch.map { FollowedWrite(kind: 0, rotation: 0, $0(request, trail.overlaps)) }
+                    if trail.goesOn(afterBatch: last ?? write) { continue }
+                }
             }
             var evidence = earlier
             evidence.add(trail)
@@ -75,14 +80,30 @@ struct WriteTrailTests {
     func failedOverlaps() {
         var trail = WriteTrail(BlackoutWrites(kinds: ["a write"]), members: 1, after: SyncEvidence(), seed: 0)
         let write = FollowedWrite(kind: 0, rotation: 0, [0: FolderImage.Changes(synced: ["/log"])])
-        while trail.goesOn(after: write, timeShare: Double(trail.count)), trail.goesOn(afterOverlap: nil) {}
+        while trail.goesOn(after: write, timeShare: Double(trail.count)) {}
         #expect(trail.wantsOverlap && !trail.isComplete)
     }
 
     @Test("it is one of a batch, if only that leaves changes in the log")
     func batch() {
-        #expect(lose(overlap: [0], leftByOverlap: ["/log"]) { $0.sync() }.last.number == 7)
-        #expect(lose(overlap: [0], leftByOverlap: ["/trace"]) { $0.sync() }.last.number > 20)
+        let ends = ["/log", "/other-log", "/trace"].map { file in
+            lose(
+                batch: { request, _ in request.sync(leaving: [file]) },
+                { $0.sync([$0.number % 2 == 0 ? "/log" : "/other-log"]) }
+            ).last.number
+        }
+        #expect(ends.prefix(2) == [7, 7])
+        #expect(ends[2] > 20)
+    }
+
+    @Test(
+        "a node that leaves batches unsynced prevents a pass, unless that happens only once", arguments: [[2], [2, 6]])
+    func batchOfOneNode(overlaps: [Int]) {
+        let batch = { (request: Request, overlap: Int) in
+            request.sync(on: [1], leaving: overlaps.contains(overlap) ? ["/log"] : [])
+        }
+        let gap = lose(members: 3, batch: batch) { $0.sync(on: $0.order) }.evidence.gap
+        #expect(overlaps.count == 1 ? gap == nil : gap?.hasPrefix("node 1 syncs $DATA/log for single writes") == true)
     }
 
     @Test("a write without a sync prevents a pass, also after the survey", arguments: [1, 19])

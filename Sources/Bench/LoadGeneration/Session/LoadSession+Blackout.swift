@@ -5,17 +5,22 @@ import Records
 /// The state of the latest write that a ``Blackout`` has asked for.
 package enum BlackoutStep: Sendable, Codable {
     case underWay
+    /// Some of the overlapping writes are answered, and others are under way.
+    case partlyWritten
     case written
     /// Other requests have ended in its place, or it has failed. The next one may follow.
     case prepared
     case impossible
 }
 
-/// Whether a write of a ``Blackout`` goes out alone, or is one of a few that overlap. Those are of the first kind.
-package enum BlackoutRole: Sendable, Codable {
+/// Whether a write of a ``Blackout`` goes out alone, or overlaps others. Those are of the first kind.
+package enum BlackoutRole: Sendable, Codable, Equatable {
     case alone
     case leading
-    case overlapping
+    /// Several that go out together, each from another client.
+    case overlapping(count: Int)
+
+    var count: Int { if case .overlapping(let count) = self { count } else { 1 } }
 }
 
 /// The writes that a ``Blackout`` can ask for.
@@ -23,6 +28,8 @@ package struct BlackoutWrites: Sendable, Codable {
     /// The kinds that take turns, as in "a cas".
     package let kinds: [String]
     package var most = 200
+    /// The most that can overlap another.
+    package var widest = 32
     /// When the users' latest writes before it were sent and answered.
     package var earlier: [Range<UInt64>] = []
     /// False if they are the users' own, and the load has more than ``mostKeys``.
@@ -39,23 +46,43 @@ package struct BlackoutWrites: Sendable, Codable {
 struct Blackout {
     /// The users that wait.
     var held: [(attempt: LoadMachine.Attempt, writes: Bool)] = []
-    var role = BlackoutRole.alone
-    var step: BlackoutStep?
+    private(set) var role = BlackoutRole.alone
+    private(set) var step: BlackoutStep?
     /// The position of the latest write's kind in ``BlackoutWrites/kinds``.
     var kind = 0
-    /// Counts the writes, since one that was given up may still end.
-    var serial = 0
-    /// Whether the users are to make that write, and the one whose operation is under way.
-    var wantsUser = false
-    var single: (user: Int, writes: Bool)?
+    /// Counts the steps, since a write that was given up may still end.
+    private(set) var serial = 0
+    private var openWrites = 0
+    /// How many users are still to begin one of those writes.
+    var wantedUsers = 0
+    /// By user, whether the operation that is under way writes.
+    var running: [Int: Bool] = [:]
+
+    mutating func begin(_ role: BlackoutRole) {
+        self.role = role
+        serial += 1
+        openWrites = role.count
+        step = openWrites > 0 ? .underWay : .prepared
+        wantedUsers = 0
+        running = [:]
+    }
+
+    mutating func endWrite(as outcome: BlackoutStep) {
+        openWrites -= 1
+        if outcome == .written || step == .partlyWritten {
+            step = openWrites > 0 ? .partlyWritten : .written
+        } else if openWrites == 0 {
+            step = outcome
+        }
+    }
 }
 
 extension LoadSession {
     /// Nil if this generator makes no writes in a blackout.
     var blackoutWrites: BlackoutWrites? {
-        guard blackout != nil, share.generator == 0 else { return nil }
-        var writes = possibleWrites
-        writes?.earlier = leadUp?.writes ?? []
+        guard blackout != nil, share.generator == 0, var writes = possibleWrites else { return nil }
+        writes.earlier = leadUp?.writes ?? []
+        writes.widest = min(writes.widest, max(2, plan.clients * plan.inFlight - 1))
         return writes
     }
 
@@ -80,21 +107,27 @@ extension LoadSession {
 
     package func writeInBlackout(_ role: BlackoutRole) {
         loop.perform { [self] in
-            guard let serial = blackout.map({ $0.serial + 1 }) else { return }
-            blackout?.serial = serial
-            blackout?.step = .underWay
-            if let stakes {
-                let kind = stakes.placeOneMore(role) { [unowned self] step in
-                    if blackout?.serial == serial { blackout?.step = step }
-                }
-                blackout?.kind = kind
-                return
+            guard let stakes else { return letUsersWrite(role) }
+            blackout?.begin(role)
+            guard let serial = blackout?.serial else { return }
+            let kind = stakes.placeMore(role) { [unowned self] step in
+                if blackout?.serial == serial { blackout?.endWrite(as: step) }
             }
-            blackout?.role = role
-            blackout?.single = nil
-            blackout?.wantsUser = true
-            sendNextUser()
+            blackout?.kind = kind
         }
+    }
+
+    private func letUsersWrite(_ role: BlackoutRole) {
+        guard case .overlapping(let most) = role, let held = blackout?.held else {
+            blackout?.begin(role)
+            blackout?.wantedUsers = 1
+            return sendNextUser()
+        }
+        // A read may wait for the sync that the writes are to overlap.
+        let writers = held.indices.filter { held[$0].writes }.prefix(most)
+        blackout?.begin(.overlapping(count: writers.count))
+        blackout?.wantedUsers = writers.count
+        for place in writers.reversed() { sendHeldUser(at: place) }
     }
 
     package func endBlackout() {
@@ -108,36 +141,36 @@ extension LoadSession {
         // A lock would expire while its holder waits.
         if load.recorder.kinds[kind].isFollowUp { return false }
         let writes = (operation as? any MixedOperation)?.writes ?? !load.readingKinds.contains(kind)
-        guard blackout?.wantsUser == true, blackout?.single == nil else {
+        guard blackout?.wantedUsers != 0 else {
             blackout?.held.append((LoadMachine.Attempt(user: user, origin: .retry), writes))
             return true
         }
-        blackout?.single = (user, writes)
+        blackout?.wantedUsers -= 1
+        blackout?.running[user] = writes
         return false
     }
 
     func noteEndInBlackout(of user: Int, _ ending: Ending) {
-        guard let single = blackout?.single, single.user == user else { return }
-        blackout?.single = nil
-        guard single.writes, case .answered = ending else {
-            guard blackout?.role != .overlapping else {
-                // The next user would come too late for the overlap.
-                blackout?.wantsUser = false
-                blackout?.step = .prepared
-                return
-            }
+        guard let writes = blackout?.running.removeValue(forKey: user) else { return }
+        if writes, case .answered = ending {
+            blackout?.endWrite(as: .written)
+        } else if case .overlapping? = blackout?.role {
+            // The next user would come too late for the overlap.
+            blackout?.endWrite(as: .prepared)
+        } else {
+            blackout?.wantedUsers = 1
             // The user's own bookkeeping comes first.
-            return loop.alarms.set(at: MonotonicClock.now()) { [unowned self] _ in sendNextUser() }
+            loop.alarms.set(at: MonotonicClock.now()) { [unowned self] _ in sendNextUser() }
         }
-        blackout?.wantsUser = false
-        blackout?.step = .written
     }
 
     private func sendNextUser() {
-        guard let state = blackout, state.wantsUser, state.single == nil, !state.held.isEmpty else { return }
-        // A read may wait for the sync that the write is to overlap.
-        let place = state.role == .overlapping ? state.held.firstIndex { $0.writes } ?? 0 : 0
-        blackout?.held.remove(at: place)
-        calls.send(state.held[place].attempt, MonotonicClock.now(), self)
+        guard let state = blackout, state.wantedUsers > 0, !state.held.isEmpty else { return }
+        sendHeldUser(at: 0)
+    }
+
+    private func sendHeldUser(at place: Int) {
+        guard let attempt = blackout?.held.remove(at: place).attempt else { return }
+        calls.send(attempt, MonotonicClock.now(), self)
     }
 }

@@ -5,7 +5,8 @@ import Records
 /// Keeps a ``StakedLock`` held across each fault.
 final class StakedLocks: Stakes {
     /// A new lock is taken at most four times in a lease, and its last requests may outlast that lease.
-    static let mostAtOnce = 8 + mostEarly
+    static let mostAtOnce = 8 + mostEarly + mostOverlapping
+    private static let mostOverlapping = 15
     private static let mostEarly = 4
     /// How long the first fault, and each later one, waits for a grant. Servers may be down after the first.
     private static let wait = (first: UInt64.seconds(2), later: UInt64.milliseconds(250))
@@ -73,13 +74,18 @@ final class StakedLocks: Stakes {
         lock.take(at: now, until: now + plan.pace.timeout(Self.wait.later))
     }
 
-    var blackoutWrites: BlackoutWrites? { BlackoutWrites(kinds: ["a grant"]) }
+    var blackoutWrites: BlackoutWrites? {
+        var writes = BlackoutWrites(kinds: ["a grant"])
+        writes.widest = Self.mostOverlapping
+        return writes
+    }
 
-    func placeOneMore(_ role: BlackoutRole, then done: @escaping (BlackoutStep) -> Void) -> Int {
+    func placeMore(_ role: BlackoutRole, then done: @escaping (BlackoutStep) -> Void) -> Int {
         switch role {
         case .alone: takeOrWithdraw(then: done)
         case .leading: take(by: clientOfBlackout, then: done)
-        case .overlapping: take(by: plan.client(beside: clientOfBlackout, turn: all.count), then: done)
+        case .overlapping(let count):
+            for client in plan.clients(beside: clientOfBlackout, count: count) { take(by: client, then: done) }
         }
         return 0
     }

@@ -105,21 +105,30 @@ final class StakedWrites<Operation>: Stakes {
         var writes = BlackoutWrites(kinds: series(seriesCount).map { $0.kind })
         let fewTurns = 16
         guard !writes.kinds.isEmpty, seriesOfBlackouts + 2 * fewTurns <= Self.mostOfBlackouts else { return nil }
-        if 2 * seriesOfBlackouts > Self.mostOfBlackouts { writes.most = fewTurns * writes.kinds.count }
+        if 2 * seriesOfBlackouts > Self.mostOfBlackouts {
+            writes.most = fewTurns * writes.kinds.count
+            writes.widest = 2
+        }
         return writes
     }
 
-    func placeOneMore(_ role: BlackoutRole, then done: @escaping (BlackoutStep) -> Void) -> Int {
-        guard role != .alone else { return advanceSeries(then: done) }
+    func placeMore(_ role: BlackoutRole, then done: @escaping (BlackoutStep) -> Void) -> Int {
+        switch role {
+        case .alone: return advanceSeries(then: done)
+        case .leading: writeNewKey(by: failures, then: done)
+        case .overlapping(let count):
+            for client in plan.clients(beside: failures, count: count) { writeNewKey(by: client, then: done) }
+        }
+        return 0
+    }
+
+    private func writeNewKey(by client: Int, then done: @escaping (BlackoutStep) -> Void) {
         guard !isSettled, seriesOfBlackouts < Self.mostOfBlackouts, let next = nextSeries().first else {
-            done(.impossible)
-            return 0
+            return done(.impossible)
         }
         seriesOfBlackouts += 1
         placed.append(next)
-        let client = role == .overlapping ? plan.client(beside: failures, turn: seriesCount) : failures
         send(next.write, client) { done($0 ? .written : .prepared) }
-        return 0
     }
 
     /// Each turn begins a series, and takes the older ones a step further. So the latest write of each kind is always

@@ -5,13 +5,13 @@ protocol Stakes: AnyObject {
     /// Prepares for a fault, by its position in the plan.
     func place(before fault: Int, at now: UInt64)
 
-    /// What ``placeOneMore(_:then:)`` can stake in the next ``Blackout``; nil if nothing.
+    /// What ``placeMore(_:then:)`` can stake in the next ``Blackout``; nil if nothing.
     var blackoutWrites: BlackoutWrites? { get }
 
-    /// Stakes something more at once, or makes room for that, and calls back when those requests have ended.
+    /// Stakes something more at once, or makes room for that, and calls back when each write has ended.
     ///
     /// - Returns: the position of its kind in ``blackoutWrites``.
-    func placeOneMore(_ role: BlackoutRole, then done: @escaping (BlackoutStep) -> Void) -> Int
+    func placeMore(_ role: BlackoutRole, then done: @escaping (BlackoutStep) -> Void) -> Int
 
     /// May stake something that a checkpoint or a finished log has to keep until a loss of power.
     func placeEarly(at now: UInt64)
@@ -30,13 +30,13 @@ protocol Stakes: AnyObject {
 }
 
 extension PlannedTrial {
-    /// Another client of the first generator, at the same node if possible. One client may send only a request at a time.
-    func client(beside first: Int, turn: Int) -> Int {
+    /// Other clients of the first generator, first those at the same node. One client may send only a request at a time.
+    func clients(beside first: Int, count wanted: Int) -> [Int] {
         let count = max(1, clients / generators)
         let own = first % count
         let others = (0..<count).filter { $0 != own }
         let near = others.filter { $0 % nodes == own % nodes }
-        let choices = near.isEmpty ? others : near
-        return choices.isEmpty ? own : choices[turn % choices.count]
+        let choices = others.isEmpty ? [own] : near + others.filter { !near.contains($0) }
+        return (0..<wanted).map { choices[$0 % choices.count] }
     }
 }

@@ -18,8 +18,8 @@ extension FolderImage {
         var unsynced: [String: Int] = [:]
         /// The bytes by which the synced files have grown.
         var growth = 0
-        /// Whether one of the synced files is a kept one, whose writes can't be held.
-        var hasKeptFile = false
+        /// One of the synced files that is kept, so that its writes can't be held.
+        var keptFile: String?
     }
 
     func mark() -> Mark { Mark(listing: FolderListing(of: folder), generation: generation) }
@@ -33,7 +33,7 @@ extension FolderImage {
             guard !kept.contains(id) else {
                 if file.stamp != earlier {
                     changes.synced.insert(file.path)
-                    changes.hasKeptFile = true
+                    changes.keptFile = file.path
                 }
                 continue
             }

@@ -34,9 +34,10 @@ struct FollowedWrite {
     private(set) var left: Set<Change> = []
     /// All that a loss of power would have taken, also from earlier writes.
     private(set) var unsynced: Set<Change> = []
-
-    /// Whether a member has changed a file after syncing it, and asks for no further sync.
-    private(set) var abandonsChanges = false
+    /// The files that were written to and not synced, at any member.
+    private(set) var behind: Set<File> = []
+    /// The files with unsynced changes of any age, at the members that ask for no sync.
+    private(set) var abandoned: Set<File> = []
 
     /// - Parameter waiting: the members that wait for a sync.
     init(kind: Int, rotation: Int?, _ changesByMember: [Int: FolderImage.Changes], waiting: [Int] = []) {
@@ -48,10 +49,11 @@ struct FollowedWrite {
             for (path, generation) in changes.unsynced {
                 let change = Change(member: member, path: path, generation: generation)
                 unsynced.insert(change)
+                if changes.left.contains(path) { behind.insert(change.file) }
+                if !waiting.contains(member) { abandoned.insert(change.file) }
                 if !changes.synced.isEmpty, changes.left.contains(path) { left.insert(change) }
             }
         }
-        abandonsChanges = left.contains { synced.contains($0.file) && !waiting.contains($0.member) }
         // A member between two syncs of a file that a majority has finished is only behind, and lacks the write.
         let finished = synced.subtracting(left.map(\.file))
         for change in left where waiting.contains(change.member) {

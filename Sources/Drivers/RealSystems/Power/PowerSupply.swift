@@ -5,6 +5,7 @@ import Glibc
 import Measurement
 import ProtocolKit
 import Records
+import UserText
 
 /// Holds the syncs of members that are about to lose power. A sync returns only once the image of the member's folder has
 /// its data, so that image is always a state that a loss of power may leave.
@@ -32,8 +33,8 @@ final class PowerSupply: CallWatcher {
         var hasMetWrites = false
         /// A file whose unsynced writes couldn't be told from its durable ones.
         var mixedFile: String?
-        /// Whether most writes before a loss of all members have gone to a file with `O_DSYNC`.
-        var hasUnheldLog = false
+        /// A file with `O_DSYNC`, if most writes before a loss of all members have changed one.
+        var unheldLog: String?
         var random: SeededGenerator
     }
 
@@ -135,9 +136,9 @@ final class PowerSupply: CallWatcher {
         if let file = state.mixedFile {
             return "power-off took nothing from \(file), which is open both with O_DSYNC and without"
         }
-        if state.hasUnheldLog {
-            return "power-off can't hold back writes with O_DSYNC, so an answer that comes too early might not show; "
-                + "let the nodes use fdatasync to test that"
+        if let path = state.unheldLog {
+            return "power-off can't hold back the writes with O_DSYNC to $DATA\(Printable.line(path)), "
+                + "so an early answer might not show; let the nodes use fdatasync for that file"
         }
         if state.hasBlockedWrite, !state.evidence.isComplete {
             return

@@ -31,11 +31,13 @@ struct SyncEvidence {
     /// The kind of a write that has ended a trail because nothing was synced for it.
     private(set) var unsyncedKind: String?
     private(set) var lateFile: String?
+    private var abandonedLog: FollowedWrite.File?
     private var areWritesRead = true
 
     mutating func add(_ trail: WriteTrail) {
         losses += 1
         lateFile = lateFile ?? trail.lateFile
+        abandonedLog = abandonedLog ?? trail.abandonedLog
         areWritesRead = trail.writes.areRead
         writes += trail.count
         if trail.isComplete { isComplete = true }
@@ -53,6 +55,10 @@ struct SyncEvidence {
         }
         // A later write may have hidden its loss.
         if let unsyncedKind { return "\(unsyncedKind) was answered without a sync, though no read has shown a loss" }
+        if let log = abandonedLog {
+            return "node \(log.member) syncs \(Printable.line(log.name)) for single writes, but not for each batch; "
+                + "the other nodes may have hidden a loss"
+        }
         if let lateFile, !isComplete {
             return
                 "the loss of power tested only a late sync of $DATA\(Printable.line(lateFile)); add another 'power-off all'"

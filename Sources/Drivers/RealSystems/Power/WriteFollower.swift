@@ -23,8 +23,8 @@ struct WriteFollower {
     var answerTimes: [UInt64] = []
     /// When the latest answer was seen, in nanoseconds since 1970.
     var answeredAt = 0
-    /// The writes that have changed a file with `O_DSYNC`.
-    var unheldWrites = 0
+    /// For each write that has changed a file with `O_DSYNC`, that file.
+    var unheldFiles: [String] = []
 
     mutating func follow(_ writes: BlackoutWrites) throws -> WriteTrail {
         var trail = WriteTrail(writes, members: struck.count, after: power.state.value.evidence, seed: power.seed)
@@ -33,20 +33,23 @@ struct WriteFollower {
         } catch let late as LateSync {
             trail.lateFile = late.path
         }
-        if 2 * unheldWrites > trail.count { power.state.update { $0.hasUnheldLog = true } }
+        if 2 * unheldFiles.count > trail.count { power.state.update { $0.unheldLog = unheldFiles.last } }
         return trail
     }
 
     private mutating func follow(_ trail: inout WriteTrail) throws {
-        let start = MonotonicClock.now()
+        var start = MonotonicClock.now()
         var savedWrites = 0
         while savedWrites < 3, var write = try followOne(in: trail) {
             let timeShare = Double(MonotonicClock.now() - start) / Double(9 * power.stepNanoseconds)
             if trail.goesOn(after: write, timeShare: timeShare) {
                 guard trail.wantsOverlap else { continue }
-                let second = try followOverlap(rotation: trail.overlaps % struck.count, isBatch: trail.overlaps > 0)
-                if trail.goesOn(afterOverlap: second) { continue }
-                write = second ?? write
+                let overlapStart = MonotonicClock.now()
+                let last = try followOverlap(in: &trail)
+                // A batch must not take the time of many single writes.
+                start += min((MonotonicClock.now() - overlapStart) / 2, 2 * power.stepNanoseconds)
+                guard let last else { continue }
+                write = last
             }
             if trail.testedDoubts.isEmpty || stopsInTime(after: write) { break }
             trail.reopen()
@@ -86,44 +89,64 @@ struct WriteFollower {
             switch try passSyncs(in: &turns, patience) {
             case nil, .impossible: return nil
             case .underWay where power.blocksWrite(among: struck): return nil
-            case .underWay, .prepared: continue
+            case .underWay, .partlyWritten, .prepared: continue
             case .written:
                 answerTimes.append(MonotonicClock.now() - turns.latest)
-                return write(kind: kind, rotation: rotation, since: marks)
+                answeredAt = SyncLedger.now
+                let changes = changes(since: marks)
+                if let path = changes.values.compactMap(\.keptFile).min() { unheldFiles.append(path) }
+                return write(kind: kind, rotation: rotation, changes)
             }
         }
         return nil
     }
 
-    /// Sends a write during the sync of another one. A wrong group commit takes that sync for both.
+    /// Returns the state of the disks if the trail ends with these writes.
+    private mutating func followOverlap(in trail: inout WriteTrail) throws -> FollowedWrite? {
+        let rotation = trail.overlaps % struck.count
+        guard let marks = try beginOverlap(width: trail.overlapWidth) else { return nil }
+        var turns = turns(from: rotation)
+        let step = try passSyncs(in: &turns, patience(steps: 30))
+        guard step == .written || step == .partlyWritten else { return nil }
+        answeredAt = SyncLedger.now
+        let first = write(kind: 0, rotation: rotation, changes(since: marks))
+        guard trail.goesOn(afterOverlap: first) else { return first }
+
+        _ = try passSyncs(in: &turns, during: .partlyWritten, patience(steps: 15))
+        answeredAt = SyncLedger.now
+        // A member that the answers didn't need may be about to sync.
+        let grace = patience(steps: struck.count > 1 ? 2 : 0)
+        var last = write(kind: 0, rotation: rotation, changes(since: marks))
+        while !trail.abandonedLogs(of: last).isEmpty, !grace.isOver {
+            Pause.milliseconds(5)
+            last = write(kind: 0, rotation: rotation, changes(since: marks))
+        }
+        guard trail.goesOn(afterBatch: last) else { return last }
+        try letCatchUp(rounds: trail.writes.widest)
+        return nil
+    }
+
+    /// Sends writes during the sync of another one. A wrong group commit takes that sync for all.
     ///
-    /// - Returns: the last write, or the first if it is answered without a sync; nil if that fails.
-    private mutating func followOverlap(rotation: Int, isBatch: Bool) throws -> FollowedWrite? {
+    /// - Returns: the folders before them, or before the first if it has ended without a sync; nil if no sync comes.
+    private func beginOverlap(width: Int) throws -> Marks? {
         try letCatchUp()
         var marks = markFolders()
-        let kind = load.write(.leading)
+        _ = load.write(.leading)
         let moment = power.stepNanoseconds / 5 + 2 * (usualAnswerTime ?? 0)
         wait(upTo: 10 * power.stepNanoseconds) { !power.waitingMembers(among: struck).isEmpty }
         wait(upTo: moment) { power.waitingMembers(among: struck) == struck }
-        if load.step == .underWay {
-            let waiting = power.waitingMembers(among: struck)
-            guard !waiting.isEmpty else { return nil }
-            for member in waiting { try cluster.imageSyncs(of: member, power) }
-            marks = markFolders()
-            _ = load.write(.overlapping)
-            // With a further write, the next sync has a batch.
-            if isBatch {
-                wait(upTo: moment / 2)
-                if load.step == .underWay { _ = load.write(.overlapping) }
-            }
-            wait(upTo: 3 * moment) { hasWritten(since: marks) }
-            wait(upTo: moment / 2)
-            for call in struck.flatMap(power.takeImagedSyncs) { call.release() }
-            wait(upTo: moment)
-        }
-        var turns = turns(from: rotation)
-        guard try passSyncs(in: &turns, patience(steps: 30)) == .written else { return nil }
-        return write(kind: kind, rotation: rotation, since: marks)
+        guard load.step == .underWay else { return marks }
+        let waiting = power.waitingMembers(among: struck)
+        guard !waiting.isEmpty else { return nil }
+        for member in waiting { try cluster.imageSyncs(of: member, power) }
+        marks = markFolders()
+        _ = load.write(.overlapping(count: width))
+        wait(upTo: 3 * moment) { hasWritten(since: marks) }
+        wait(upTo: moment / 2)
+        for call in struck.flatMap(power.takeImagedSyncs) { call.release() }
+        wait(upTo: moment)
+        return marks
     }
 
     private func hasWritten(since marks: Marks) -> Bool {
@@ -151,8 +174,8 @@ struct WriteFollower {
     }
 
     /// The members' work on earlier writes must not count for the next one.
-    private func letCatchUp() throws {
-        for _ in 0..<4 {
+    private func letCatchUp(rounds: Int = 4) throws {
+        for _ in 0..<rounds {
             let waiting = power.waitingMembers(among: struck)
             if waiting.isEmpty { break }
             for member in waiting { try pass(member) }
@@ -167,26 +190,30 @@ struct WriteFollower {
         return marks
     }
 
-    private mutating func write(kind: Int, rotation: Int?, since marks: Marks) -> FollowedWrite {
-        answeredAt = SyncLedger.now
+    private func changes(since marks: Marks) -> [Int: FolderImage.Changes] {
         var changes: [Int: FolderImage.Changes] = [:]
         for (member, mark) in marks { changes[member] = power.image(of: member)?.changes(since: mark, mapped: mapped) }
-        if changes.values.contains(where: \.hasKeptFile) { unheldWrites += 1 }
-        return FollowedWrite(kind: kind, rotation: rotation, changes, waiting: power.waitingMembers(among: struck))
+        return changes
+    }
+
+    private func write(kind: Int, rotation: Int?, _ changes: [Int: FolderImage.Changes]) -> FollowedWrite {
+        FollowedWrite(kind: kind, rotation: rotation, changes, waiting: power.waitingMembers(among: struck))
     }
 
     /// Returns the write's state when it has ended, or when nothing has happened for long, as at a paused member.
-    private func passSyncs(in turns: inout SyncTurns, _ patience: Patience) throws -> BlackoutStep? {
+    private func passSyncs(in turns: inout SyncTurns, during open: BlackoutStep = .underWay, _ patience: Patience)
+        throws -> BlackoutStep?
+    {
         while !patience.isOver, !turns.isIdle(at: MonotonicClock.now()) {
             Pause.milliseconds(1)
             // In this order, a sync that follows the answer isn't passed.
             let waiting = power.waitingMembers(among: turns.order)
             let step = load.step
-            guard step == .underWay else { return step }
+            guard step == open else { return step }
             guard let member = turns.next(among: waiting, at: MonotonicClock.now()) else { continue }
             try pass(member)
             turns.notePass(of: member, at: MonotonicClock.now())
         }
-        return .underWay
+        return open
     }
 }

@@ -43,9 +43,13 @@ struct WriteTrail {
     private var aimed = 0
     private var target: FollowedWrite?
     private var hasEnded = false
-    /// How often two writes have overlapped, and the number of single writes at the latest time.
+    /// How often writes have overlapped, and the number of single writes at the latest time.
     private(set) var overlaps = 0
     private var countAtOverlap = 0
+    /// The overlap whose batch first seemed to leave a log unsynced. A few more show whether that was chance.
+    private var suspectedOverlap: Int?
+    /// A log that batches leave unsynced at one of several members. The others may hide its loss.
+    private(set) var abandonedLog: FollowedWrite.File?
     /// See ``Withholding/lateFile``; nil unless that has cut the trail short.
     var lateFile: String?
 
@@ -72,26 +76,60 @@ struct WriteTrail {
     mutating func goesOn(after write: FollowedWrite, timeShare: Double) -> Bool {
         append(write)
         let isForced = write.synced.isEmpty || count >= writes.most || timeShare >= Self.longest
-        hasEnded = isForced || (overlaps >= surveyTurns && endsByChoice(timeShare: timeShare))
+        hasEnded = isForced || (overlaps >= neededOverlaps && endsByChoice(timeShare: timeShare))
         return !hasEnded
     }
 
-    /// Whether the next two writes should overlap. They do so after the survey, with each order, and then now and again.
-    var wantsOverlap: Bool { isSurveyed && (overlaps < surveyTurns || (aimed == 0 && count >= countAtOverlap + 32)) }
+    /// Whether the next writes should overlap. They do so after the survey, with each order, and then now and again.
+    var wantsOverlap: Bool { isSurveyed && (overlaps < neededOverlaps || (aimed == 0 && count >= countAtOverlap + 32)) }
 
-    /// Takes a write that went out during another one's sync. It ends the trail if it has less than each single write.
-    ///
-    /// - Parameter write: nil if it was refused or has failed. The overlap is then tried again.
-    mutating func goesOn(afterOverlap write: FollowedWrite?) -> Bool {
-        guard let write else { return true }
+    private var neededOverlaps: Int { max(surveyTurns, suspectedOverlap.map { $0 + 4 } ?? 0) }
+
+    /// How many writes should go out during the next one's sync. Some bugs need a batch as large as the load's.
+    var overlapWidth: Int {
+        guard overlaps > 0 else { return 1 }
+        let isWide = overlaps < (suspectedOverlap == nil ? min(3, surveyTurns) : neededOverlaps)
+        return isWide ? writes.widest : 2
+    }
+
+    /// Takes the first answer to the writes during another one's sync. It ends the trail if it has less than each single write.
+    mutating func goesOn(afterOverlap write: FollowedWrite) -> Bool {
         overlaps += 1
         countAtOverlap = count
-        let needed = steps.reduce(steps[0].write.synced) { $0.intersection($1.write.synced) }
         hasEnded =
-            !needed.isSubset(of: write.synced) || steps.allSatisfy { write.syncedMembers < $0.write.syncedMembers }
-        if write.abandonsChanges, steps.allSatisfy({ !$0.write.abandonsChanges }) { hasEnded = true }
+            !neededFiles.isSubset(of: write.synced) || steps.allSatisfy { write.syncedMembers < $0.write.syncedMembers }
         if hasEnded { append(write) }
         return !hasEnded
+    }
+
+    /// Takes the last answer to those writes. It ends the trail if they have left a log unsynced.
+    mutating func goesOn(afterBatch write: FollowedWrite) -> Bool {
+        let abandoned = abandonedLogs(of: write)
+        if members == 1 {
+            hasEnded = !abandoned.isEmpty || write.behind.intersection(neededFiles).contains(where: isCleanLog)
+        } else if !abandoned.isEmpty {
+            hasEnded = suspectedOverlap != nil || 2 * Set(abandoned.map(\.member)).count > members
+            suspectedOverlap = overlaps
+            if hasEnded { abandonedLog = abandoned.min { ($0.member, $0.name) < ($1.member, $1.name) } }
+        }
+        if hasEnded { append(write) }
+        return !hasEnded
+    }
+
+    /// The logs that a batch has changed, and whose members ask for no sync.
+    func abandonedLogs(of write: FollowedWrite) -> Set<FollowedWrite.File> {
+        write.behind.intersection(write.abandoned).filter(isCleanLog)
+    }
+
+    /// Whether single writes sync a file when they change it.
+    private func isCleanLog(_ file: FollowedWrite.File) -> Bool {
+        let synced = steps.count { $0.write.synced.contains(file) }
+        let abandoned = steps.count { $0.write.abandoned.contains(file) }
+        return synced > 2 * abandoned && !steps.contains { $0.left.contains(file.name) }
+    }
+
+    private var neededFiles: Set<FollowedWrite.File> {
+        steps.reduce(steps[0].write.synced) { $0.intersection($1.write.synced) }
     }
 
     /// Takes the end back, because something else has made the last write durable.

@@ -13,9 +13,9 @@ struct StakedLockTests {
         var plan = PlannedTrial(
             variant: "any", subject: .cluster, family: .locks, nodes: 3,
             workload: WorkloadOptions(mix: try OperationMix(parsing: "acquire")))
-        for (clients, others) in [(1, [0, 0]), (3, [1, 2]), (4, [3, 3]), (8, [3, 6])] {
+        for (clients, others) in [(1, [0, 0]), (3, [1, 2]), (4, [3, 1]), (8, [3, 6])] {
             plan.clients = clients
-            #expect([0, 1].map { plan.client(beside: 0, turn: $0) } == others)
+            #expect(plan.clients(beside: 0, count: 2) == others)
         }
     }
 

@@ -52,6 +52,14 @@ struct PowerLossTests {
         #expect(run.result.status == (way == "group" ? 0 : 4), "\(run.result.testDescription)")
     }
 
+    @Test("a batch is as large as the load's can be", arguments: Tier.sample(1, of: ["hasty-group", "group"]))
+    func largeBatch(way: String) async throws {
+        let run = try await OwnSystem.run(
+            OwnSystem.smallStore("durable.py", way: way, nodes: 1),
+            "--think 50ms --warm-up 0s --timeout 20s --key-count 4 --fault 'served+200ms power-off all for 10ms'")
+        #expect(run.result.status == (way == "group" ? 0 : 4), "\(run.result.testDescription)")
+    }
+
     @Test(
         "a store that leaves changes after each sync needs a loss for each kind of write",
         arguments: Tier.sample(1, of: [("marks", Int32(0)), ("swapped-marks", 4)]))

@@ -86,7 +86,10 @@ def handle_lock(name, owner, lease):
 
 
 def commit_in_group(key, value):
-    """One sync serves all writes before it. The racy way also counts those that came during it."""
+    """One sync serves all writes before it.
+
+    The racy way also counts those that came during it. The hasty way skips the sync of a large batch.
+    """
     global durable
     with lock:
         if value is not None:
@@ -95,13 +98,14 @@ def commit_in_group(key, value):
     with syncing:
         if durable < needed:
             covered = end
-            os.fdatasync(log)
+            if way != "hasty-group" or os.pread(log, end - durable, durable).count(b"\n") < 5:
+                os.fdatasync(log)
             durable = end if way == "racy-group" else covered
     return answer
 
 
 def handle(key, value, _):
-    if way in ("group", "racy-group"):
+    if way.endswith("group"):
         return commit_in_group(key, value)
     with lock:
         if key.startswith("locks/"):
