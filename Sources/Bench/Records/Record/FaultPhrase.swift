@@ -41,7 +41,7 @@ struct FaultPhrase {
             }
         }
         completeWords()
-        try refuseGroups(in: text)
+        if let advice = adviceOnNames ?? adviceOnGroups { throw FaultTextError(text, advice) }
         for target in targets.isEmpty ? [""] : targets where words != ["restart"] {
             _ = try Fault(parsing: self.text(for: target)) { _ in NodeID(0) }
         }
@@ -58,16 +58,29 @@ struct FaultPhrase {
         if verb == "slow", last.last == "x" { words[words.count - 1] = "x" + last.dropLast() }
     }
 
+    /// For words that would otherwise pass for roles.
+    private var adviceOnNames: String? {
+        let names = words.dropFirst().flatMap { $0.split(whereSeparator: ",|>".contains) }
+        if verb == "stop" { return "write 'kill' to end a node, or 'pause' to freeze it" }
+        if verb == "partition", names.contains("clients") {
+            return "name the clients by their numbers, as in 'partition c0,c1|rest'"
+        }
+        let isGroup = { (name: Substring) in
+            ["majority", "minority"].contains(name)
+                || (name.first?.isNumber == true && name.contains("-") && !targets.isEmpty)
+        }
+        return names.contains(where: isGroup) ? "name each node, as in '0,1'" : nil
+    }
+
     /// A slow node or link keeps its role, so a group of roles would strike the same one again and again.
-    private func refuseGroups(in typed: String) throws(FaultTextError) {
+    private var adviceOnGroups: String? {
         if verb == "slow", !namesFixedNodes, targets.count > 1 || needsNodeCount {
-            throw FaultTextError(typed, "name several nodes by their numbers, as in '\(text(for: "1,2"))'")
+            return "name several nodes by their numbers, as in '\(text(for: "1,2"))'"
         }
-        guard ["delay", "clog"].contains(verb), words.count == 3 else { return }
+        guard ["delay", "clog"].contains(verb), words.count == 3 else { return nil }
         let ends = words[1].split(separator: ">").map(String.init)
-        if words[1].contains(",") || ends.contains(where: [Self.all, Self.rest, Self.followers].contains) {
-            throw FaultTextError(typed, "write one fault for each link, as in '\(verb) 0>1 \(words[2])'")
-        }
+        let isGroup = words[1].contains(",") || ends.contains(where: [Self.all, Self.rest, Self.followers].contains)
+        return isGroup ? "write one fault for each link, as in '\(verb) 0>1 \(words[2])'" : nil
     }
 
     /// A system's own roles and crash points keep their spelling.

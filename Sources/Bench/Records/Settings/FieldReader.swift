@@ -170,8 +170,8 @@ package struct FieldReader {
             return try TimedFault(parsing: text)
         } catch {
             let isCommand = text.split(separator: " ").prefix(2).contains { ["run", "run:"].contains($0) }
-            let advice = isCommand ? "a command needs a time and a colon, as in '10s run: COMMAND'" : "\(error)"
-            throw Refusal("\(field.name) can't be '\(text)': \(advice)")
+            guard isCommand else { throw Refusal("\(error)") }
+            throw Refusal("'\(text)' isn't a fault: a command needs a time and a colon, as in '10s run: COMMAND'")
         }
     }
 
