@@ -75,16 +75,19 @@ struct SingleRun {
     /// Says which operations had the longest outage, if others were served in it.
     private var kindOfOutage: String? {
         let outages = (record.sides.first ?? []).flatMap { $0.outages ?? [] }
+        let whole = outages.filter { $0.kind == nil }.map(\.nanoseconds).max() ?? 0
+        let silence =
+            whole > OutageRecord.noteworthyNanoseconds
+            ? " The longest time without any service was \(HumanUnits.duration(Double(whole)))." : ""
         if let partial = partialOutage {
-            let whole = outages.filter { $0.kind == nil }.map(\.nanoseconds).max() ?? 0
-            let silence = " The longest time without any service was \(HumanUnits.duration(Double(whole)))."
             return "Those operations \(partial.hasFailures ? "kept failing" : "got no answer") while others succeeded."
-                + (whole > OutageRecord.noteworthyNanoseconds ? silence : "")
+                + silence
         }
         guard let kind = outages.max(by: { $0.nanoseconds < $1.nanoseconds })?.kind else {
             return nil
         }
-        return "In that time no '\(kind)' succeeded, but some other operations did."
+        return "In that time no '\(kind)' succeeded"
+            + (silence.isEmpty ? ", but some other operations did." : "." + silence)
     }
 
     private func effect(of event: String, unlessHarmless noOutage: String?) -> String {
@@ -105,10 +108,20 @@ struct SingleRun {
         let story = event + FirstFault.sequel(in: [row])
         let effects =
             clauses.isEmpty ? "\(story.capitalisedSentence)." : "After \(story), \(clauses.joined(separator: "; "))."
-        let hold =
-            row.plan.losesPower && !row.plan.runsInSimulator && !clauses.isEmpty && noOutage == nil
-            ? " The outage may include the time in which syncs were held before the loss." : ""
+        let hold = !clauses.isEmpty && noOutage == nil ? holdOfSyncs : ""
         return effects + hold + (noOutage.map { " \($0)" } ?? "")
+    }
+
+    /// Says how much of the longest outage is coordbench's own doing.
+    private var holdOfSyncs: String {
+        let outages = (record.sides.first ?? []).flatMap { $0.outages ?? [] }
+        guard let longest = partialOutage ?? outages.max(by: { $0.nanoseconds < $1.nanoseconds }) else { return "" }
+        let parts = record.faults.filter { $0.form?.powerLoss != nil }.compactMap { fault in
+            fault.happenedAfterNanoseconds.map { longest.nanoseconds(from: fault.afterNanoseconds, to: $0) }
+        }
+        guard !row.plan.runsInSimulator, let part = parts.max(), part > 0 else { return "" }
+        let time = HumanUnits.duration(Double(part))
+        return " Of that outage, \(time) came before the loss, while coordbench held syncs back."
     }
 
     var timeline: [Block] {

@@ -186,6 +186,7 @@ struct PowerLossTests {
         let run = try await run("outside")
         #expect(
             run.records.first?.faults.first?.failure?.contains("outside.log") == true, "\(run.result.testDescription)")
+        #expect(!run.result.output.contains("came before the loss"))
     }
 
     @Test(
