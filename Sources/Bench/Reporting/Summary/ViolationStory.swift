@@ -72,6 +72,27 @@ struct ViolationStory {
         }
     }
 
+    /// The same, with one entry for the nodes that were struck together, as in `power-off 0,1,2`.
+    private var joinedFaults: [(time: UInt64, text: String, isCrash: Bool)] {
+        let happened = zip(record.plan.faults, record.faults).filter { $1.happenedAfterNanoseconds != nil }
+        guard happened.count == faults.count, !record.plan.followsEvents else { return faults }
+        var joined: [(time: UInt64, text: String, isCrash: Bool)] = []
+        var group: [TimedFault] = []
+        for (entry, (planned, actual)) in zip(faults, happened) {
+            var fault = planned
+            fault.text = actual.fault
+            fault.origin = nil
+            let merged = (group + [fault]).merged
+            if merged.count == 1, let last = joined.popLast() {
+                joined.append((last.time, merged[0].text, last.isCrash || entry.isCrash))
+            } else {
+                joined.append(entry)
+            }
+            group = merged.suffix(1)
+        }
+        return joined
+    }
+
     /// The events in the table.
     private var events: [Counterexample.Event] {
         let half = example.events.count > Self.mostEvents ? Self.eventsAtEnds : Self.mostEvents
@@ -107,7 +128,7 @@ struct ViolationStory {
                 ]
             )
         }
-        let earlier = faults.filter { $0.time <= end }
+        let earlier = joinedFaults.filter { $0.time <= end }
         // The restarts of several nodes must not crowd out their cause.
         var shown = Array(earlier.suffix(record.plan.followsEvents ? Self.mostCuedFaults : Self.mostFaults))
         // The first faults after a write decide its fate, and the last ones what is read.

@@ -79,6 +79,7 @@ struct PowerLossTests {
             OwnSystem.smallStore("synced_cluster.py", way: way, nodes: 3),
             "--clients 1 --think 5ms --warm-up 0s --duration 14s --timeout 20s --fault '200ms power-off all for 100ms'")
         #expect(run.result.status == status, "\(run.result.testDescription)")
+        #expect(run.result.output.contains(/fault +power-off 0,1,2/) == (status == 4))
     }
 
     @Test(
