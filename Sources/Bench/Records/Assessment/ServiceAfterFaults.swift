@@ -106,6 +106,11 @@ struct ServiceAfterFaults {
         }
     }
 
+    /// Whether operations failed from well before the first fault to the window's end.
+    var hasFailedThroughout: Bool {
+        (record.disruptions?.partialOutages ?? []).contains { $0.end == .window && $0.fromNanoseconds < first / 4 }
+    }
+
     /// Whether a kind was still failing just before the window's end. One that is merely rare has failed earlier, or never.
     var wasFailingAtEnd: Bool {
         let late = kindsInOutage

@@ -140,6 +140,13 @@ struct AssessmentTests {
         #expect(try ObservedTrial.refusingWrites(3_980..<4_000).passes)
     }
 
+    @Test("failures from before the fault get no advice to wait longer", arguments: [0, 1_000])
+    func earlyFailures(start: UInt64) throws {
+        var seen = try ObservedTrial.refusingWrites(start..<4_000)
+        seen.load?.servedInOvertime = ["get", "put"]
+        #expect("\(seen.assessed.validity)".contains("also before the first fault") == (start == 0))
+    }
+
     @Test("writes that come back only after the window give a verdict, but no valid row")
     func overtime() throws {
         var seen = try ObservedTrial.refusingWrites(1_000..<4_000)
