@@ -47,6 +47,10 @@ extension RedisNodes: ReplicatedServers {
                 dataNodes.update { $0[ServerPlace(node.endpoint)] = node }
             }
         }
+        // On hosts, a server may have a port that the file doesn't name.
+        for node in holders + ((try? replicas(control)) ?? []) {
+            dataNodes.update { $0[ServerPlace(node.endpoint)] = node }
+        }
         let found = dataNodes.value.keys.map { layout.member(atHost: $0.host, port: $0.port) }
         return layout.members.allSatisfy { found.contains($0) }
     }

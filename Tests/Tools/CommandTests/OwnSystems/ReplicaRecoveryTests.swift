@@ -136,4 +136,26 @@ struct ReplicaRecoveryTests {
         let reason = run.records.first?.verdict.reason
         #expect(reason?.contains("couldn't be read at node 1") == true, "\(run.result.testDescription)")
     }
+
+    /// A search in vain would last for the start-timeout.
+    @Test(
+        "on hosts, the servers behind Sentinels may have ports that the file doesn't name", .needs("redis-server"),
+        .enabled(if: Tier.isAll), .timeLimit(.minutes(5)))
+    func unnamedPorts() async throws {
+        let text = """
+            service: key-value
+            nodes: 2
+            network: hosts
+            port: 26379
+            start-timeout: 10m
+            client: redis
+            start: |
+              echo "sentinel monitor main ${HOSTS%%,*} 6379 2" > "$DATA/sentinel.conf"
+              [ $ID = 0 ] || follow="--replicaof ${HOSTS%%,*} 6379"
+              redis-server --dir "$DATA" --protected-mode no --repl-diskless-sync-delay 0 $follow &
+              exec redis-server "$DATA/sentinel.conf" --sentinel
+            """
+        let run = try await OwnSystem.run(text, Self.replicaCrash)
+        #expect(run.records.first?.verdict.isCorrect == true, "\(run.result.testDescription)")
+    }
 }
