@@ -48,7 +48,7 @@ extension CatalogueEntry {
         var seen = Observations(measured)
         seen.history = HistoryObservation(plan.isJudged ? survey.verdicts : [.switchedOff])
         seen.history?.promise = promise.rawValue
-        seen.notes = ["\(file.name) has no time, since its adapter takes far longer than a lookup"]
+        seen.notes = ["the lookups of \(file.name) aren't timed, since its adapter takes far longer than a lookup"]
         return seen
     }
 }

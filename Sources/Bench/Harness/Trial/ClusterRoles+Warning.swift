@@ -8,6 +8,7 @@ extension ClusterRoles {
             plan.faults.contains(where: { FaultResolver.roles(in: $0.text).contains(Self.leader) })
         else { return nil }
         let role = roles(of: firstLeader, leader: nil).first.map { " (\($0))" } ?? ""
-        return "\(plan.variant) elects no leader; 'leader' stands for node \(firstLeader)\(role)"
+        let lack = plan.systemFile == nil ? "elects no leader" : "has no 'leader' key in its file"
+        return "\(plan.variant) \(lack); 'leader' stands for node \(firstLeader)\(role)"
     }
 }

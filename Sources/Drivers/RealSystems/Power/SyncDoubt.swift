@@ -67,8 +67,8 @@ struct SyncEvidence {
             return "too few writes were answered just before all nodes lost power, so their syncs weren't tested"
         }
         guard let first = untested.map(\.description).min() else { return nil }
-        let more = neededLosses == 1 ? "another 'power-off all'" : "\(neededLosses) more 'power-off all'"
-        return "\(first); add \(more) to test whether that loses data"
+        let more = neededLosses == 1 ? "another fault" : "\(neededLosses) more faults"
+        return "\(first); to test whether that loses data, add \(more) like '30s power-off all for 1s'"
     }
 
     /// One loss tests all files that a kind of write leaves unsynced.

@@ -65,7 +65,8 @@ extension ManagedCluster {
             try requireRunning()
         } while !patience.isOver
         throw DeploymentError(
-            describe(member, "wasn't ready \(timeLimit)") + "\n  the command under \(key): \(trouble ?? "")")
+            describe(member, "wasn't ready \(timeLimit), because '\(key)' kept failing")
+                + "\n  the command under \(key): \(trouble ?? "")")
     }
 
     private func requireRunning() throws {
