@@ -84,6 +84,16 @@ struct WriteTrailTests {
         #expect(trail.wantsOverlap && !trail.isComplete)
     }
 
+    @Test("the writes of a single user need no overlap")
+    func singleUser() {
+        var writes = BlackoutWrites(kinds: ["a write"])
+        writes.widest = 0
+        var trail = WriteTrail(writes, members: 1, after: SyncEvidence(), seed: 0)
+        let write = FollowedWrite(kind: 0, rotation: 0, [0: FolderImage.Changes(synced: ["/log"])])
+        while trail.goesOn(after: write, timeShare: Double(trail.count)) {}
+        #expect(trail.isComplete && trail.count == 2)
+    }
+
     @Test("it is one of a batch, if only that leaves changes in the log")
     func batch() {
         let ends = ["/log", "/other-log", "/trace"].map { file in

@@ -28,7 +28,7 @@ package struct BlackoutWrites: Sendable, Codable {
     /// The kinds that take turns, as in "a cas".
     package let kinds: [String]
     package var most = 200
-    /// The most that can overlap another.
+    /// The most that can overlap another; 0 if they are those of the only user.
     package var widest = 32
     /// When the users' latest writes before it were sent and answered.
     package var earlier: [Range<UInt64>] = []
@@ -91,6 +91,7 @@ extension LoadSession {
         // A user's hold of a lock is too short to show its loss.
         guard !load.recorder.kinds.contains(where: \.isFollowUp) else { return nil }
         var writes = BlackoutWrites(kinds: ["a write"])
+        if plan.clients * plan.inFlight == 1 { writes.widest = 0 }
         writes.areRead = service.readsWritesOfBlackout
         return writes
     }

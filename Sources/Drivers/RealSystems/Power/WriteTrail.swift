@@ -76,14 +76,18 @@ struct WriteTrail {
     mutating func goesOn(after write: FollowedWrite, timeShare: Double) -> Bool {
         append(write)
         let isForced = write.synced.isEmpty || count >= writes.most || timeShare >= Self.longest
-        hasEnded = isForced || (overlaps >= neededOverlaps && endsByChoice(timeShare: timeShare))
+        hasEnded = isForced || (isSurveyed && overlaps >= neededOverlaps && endsByChoice(timeShare: timeShare))
         return !hasEnded
     }
 
     /// Whether the next writes should overlap. They do so after the survey, with each order, and then now and again.
-    var wantsOverlap: Bool { isSurveyed && (overlaps < neededOverlaps || (aimed == 0 && count >= countAtOverlap + 32)) }
+    var wantsOverlap: Bool {
+        writes.widest > 0 && isSurveyed && (overlaps < neededOverlaps || (aimed == 0 && count >= countAtOverlap + 32))
+    }
 
-    private var neededOverlaps: Int { max(surveyTurns, suspectedOverlap.map { $0 + 4 } ?? 0) }
+    private var neededOverlaps: Int {
+        writes.widest == 0 ? 0 : max(surveyTurns, suspectedOverlap.map { $0 + 4 } ?? 0)
+    }
 
     /// How many writes should go out during the next one's sync. Some bugs need a batch as large as the load's.
     var overlapWidth: Int {
@@ -210,7 +214,7 @@ struct WriteTrail {
         ofKind.count { $0.write.rotation != nil } >= surveyTurns
     }
 
-    var isComplete: Bool { hasEnded && isSurveyed && overlaps > 0 }
+    var isComplete: Bool { hasEnded && isSurveyed && (overlaps > 0 || writes.widest == 0) }
 
     var unsyncedKind: String? { steps.last.flatMap { $0.write.synced.isEmpty ? writes.kinds[$0.write.kind] : nil } }
 
