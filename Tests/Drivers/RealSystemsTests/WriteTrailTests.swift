@@ -94,6 +94,29 @@ struct WriteTrailTests {
         #expect(trail.isComplete && trail.count == 2)
     }
 
+    @Test("it is a batch that was answered while most nodes still had a part to sync", arguments: [[2], [1, 2]])
+    func partlySyncedBatch(waiting: [Int]) {
+        var trail = WriteTrail(Self.writes, members: 3, after: SyncEvidence(), seed: 0)
+        let request = Request(number: 1, kind: 0, order: [])
+        for nodes in [[0, 1], [1, 2], [2, 0]] {
+            _ = trail.goesOn(after: FollowedWrite(kind: 0, rotation: 0, request.sync(on: nodes)), timeShare: 0)
+        }
+        let changes = request.sync(on: 0..<3).merging(request.sync(on: waiting, leaving: ["/log"])) { $1 }
+        let goesOn = trail.goesOn(afterBatch: FollowedWrite(kind: 0, rotation: 0, changes, waiting: waiting))
+        #expect(goesOn == (waiting.count == 1))
+    }
+
+    @Test("a node that always waits for a sync gives way to the others")
+    func turns() throws {
+        var turns = SyncTurns(order: [0, 1], stepNanoseconds: 1, answerNanoseconds: nil, at: 0)
+        turns.syncsPerTurn = 2
+        for expected in [0, 0, 1, 1, 0] {
+            let next = turns.next(among: [0, 1], at: 0)
+            #expect(next == expected)
+            turns.notePass(of: expected, at: 0)
+        }
+    }
+
     @Test("it is one of a batch, if only that leaves changes in the log")
     func batch() {
         let ends = ["/log", "/other-log", "/trace"].map { file in

@@ -1,11 +1,14 @@
 /// Lets one member after the other sync a write. A cluster that answers too soon then has it on too few disks.
 struct SyncTurns {
-    let order: [Int]
+    private(set) var order: [Int]
+    /// How many syncs a member gets in one turn. One that is far behind would keep the others waiting.
+    var syncsPerTurn = 8
     private let stepNanoseconds: UInt64
     /// The time between one member's sync and the next member's.
     private let gapNanoseconds: UInt64
-    /// The members that have had their turn. Their further syncs pass at once.
-    private var passed: Set<Int> = []
+    /// By member, the syncs of its present turn. Its further ones pass at once.
+    private var passes: [Int: Int] = [:]
+    private var hasPassedSync = false
     /// The time of the latest pass.
     private(set) var latest: UInt64
     private var hasSeenSync = false
@@ -22,14 +25,18 @@ struct SyncTurns {
     mutating func next(among waiting: [Int], at now: UInt64) -> Int? {
         guard let first = order.first(where: waiting.contains) else { return nil }
         if !hasSeenSync { (hasSeenSync, latest) = (true, now) }
-        if let known = waiting.first(where: passed.contains) { return known }
-        let isDue = now >= latest + gapNanoseconds || (passed.isEmpty && first == order[0])
+        if let known = waiting.first(where: passes.keys.contains) { return known }
+        let isDue = now >= latest + gapNanoseconds || (!hasPassedSync && first == order[0])
         return isDue ? first : nil
     }
 
     mutating func notePass(of member: Int, at now: UInt64) {
-        passed.insert(member)
+        hasPassedSync = true
         latest = now
+        passes[member, default: 0] += 1
+        guard passes[member] == syncsPerTurn else { return }
+        passes[member] = nil
+        order = order.filter { $0 != member } + [member]
     }
 
     func isIdle(at now: UInt64) -> Bool { now > latest + 10 * stepNanoseconds }

@@ -106,22 +106,25 @@ struct WriteFollower {
         let rotation = trail.overlaps % struck.count
         guard let marks = try beginOverlap(width: trail.overlapWidth) else { return nil }
         var turns = turns(from: rotation)
+        // A member may confirm a whole batch when it has synced only a part.
+        if trail.overlapWidth > 2 { turns.syncsPerTurn = 1 }
         let step = try passSyncs(in: &turns, patience(steps: 30))
         guard step == .written || step == .partlyWritten else { return nil }
         answeredAt = SyncLedger.now
         let first = write(kind: 0, rotation: rotation, changes(since: marks))
         guard trail.goesOn(afterOverlap: first) else { return first }
 
-        _ = try passSyncs(in: &turns, during: .partlyWritten, patience(steps: 15))
+        let end = try passSyncs(in: &turns, during: .partlyWritten, patience(steps: 15))
         answeredAt = SyncLedger.now
-        // A member that the answers didn't need may be about to sync.
+        // A member may be about to write the rest, or to sync if the answers didn't need it.
+        Pause.milliseconds(3)
         let grace = patience(steps: struck.count > 1 ? 2 : 0)
         var last = write(kind: 0, rotation: rotation, changes(since: marks))
         while !trail.abandonedLogs(of: last).isEmpty, !grace.isOver {
             Pause.milliseconds(5)
             last = write(kind: 0, rotation: rotation, changes(since: marks))
         }
-        guard trail.goesOn(afterBatch: last) else { return last }
+        guard trail.goesOn(afterBatch: last, isAnswered: end == .written) else { return last }
         try letCatchUp(rounds: trail.writes.widest)
         return nil
     }

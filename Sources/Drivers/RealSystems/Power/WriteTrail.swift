@@ -107,17 +107,30 @@ struct WriteTrail {
     }
 
     /// Takes the last answer to those writes. It ends the trail if they have left a log unsynced.
-    mutating func goesOn(afterBatch write: FollowedWrite) -> Bool {
+    ///
+    /// - Parameter isAnswered: false if some are still under way.
+    mutating func goesOn(afterBatch write: FollowedWrite, isAnswered: Bool = true) -> Bool {
         let abandoned = abandonedLogs(of: write)
-        if members == 1 {
-            hasEnded = !abandoned.isEmpty || write.behind.intersection(neededFiles).contains(where: isCleanLog)
-        } else if !abandoned.isEmpty {
+        if abandoned.isEmpty {
+            hasEnded = isAnswered && suspectedOverlap == nil && hasTooFewCopies(write)
+        } else if members == 1 {
+            hasEnded = true
+        } else {
             hasEnded = suspectedOverlap != nil || 2 * Set(abandoned.map(\.member)).count > members
             suspectedOverlap = overlaps
             if hasEnded { abandonedLog = abandoned.min { ($0.member, $0.name) < ($1.member, $1.name) } }
         }
         if hasEnded { append(write) }
         return !hasEnded
+    }
+
+    /// Whether fewer members have synced all of a batch than any single write.
+    private func hasTooFewCopies(_ batch: FollowedWrite) -> Bool {
+        let logs = batch.behind.filter { file in
+            isCleanLog(file) && steps.allSatisfy { $0.write.synced.contains { $0.name == file.name } }
+        }
+        let finished = Set(batch.synced.map(\.member)).subtracting(logs.map(\.member))
+        return !logs.isEmpty && steps.allSatisfy { finished.count < $0.write.syncedMembers }
     }
 
     /// The logs that a batch has changed, and whose members ask for no sync.
