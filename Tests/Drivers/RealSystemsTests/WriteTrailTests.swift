@@ -117,6 +117,15 @@ struct WriteTrailTests {
         }
     }
 
+    @Test("writes on changing quorums don't prolong the trail", arguments: 0..<UInt64(3))
+    func changingQuorums(seed: UInt64) {
+        let loss = lose(members: 3, seed: seed) { request in
+            let first = request.number <= 18 ? request.order[0] : request.kind
+            return request.sync(on: [first, (first + 1) % 3])
+        }
+        #expect(loss.last.number < 70)
+    }
+
     @Test("it is one of a batch, if only that leaves changes in the log")
     func batch() {
         let ends = ["/log", "/other-log", "/trace"].map { file in

@@ -28,6 +28,7 @@ struct WriteFollower {
 
     mutating func follow(_ writes: BlackoutWrites) throws -> WriteTrail {
         var trail = WriteTrail(writes, members: struck.count, after: power.state.value.evidence, seed: power.seed)
+        guard cluster.members.with({ all in struck.contains { !all[$0].isPaused } }) else { return trail }
         do {
             try follow(&trail)
         } catch let late as LateSync {

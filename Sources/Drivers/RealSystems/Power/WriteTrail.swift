@@ -23,6 +23,11 @@ struct WriteTrail {
         /// Higher the less it has added to its files, if that is unusually little. The rest may be in a buffer.
         let smallness: Int
 
+        func isClose(to other: Rank, within syncs: Int) -> Bool {
+            (doubts, leftFiles, smallness) == (other.doubts, other.leftFiles, other.smallness)
+                && backing <= other.backing + syncs
+        }
+
         static func < (first: Rank, second: Rank) -> Bool {
             (first.doubts, -first.backing, first.leftFiles, first.smallness) < (
                 second.doubts, -second.backing, second.leftFiles, second.smallness
@@ -188,7 +193,9 @@ struct WriteTrail {
         // The best write gets one turn to come again. Then the best of the recent ones will do.
         let best = best(of: aimed <= turn || waits ? ranks[...] : ranks.suffix(2 * turn))
         target = steps[best].write
-        return !waits && best == count - 1
+        // Each write adds to the backing of its own files, so two alike may outrank each other for ever.
+        let isAlike = aimed > 4 * turn && own.isClose(to: ranks[best], within: members)
+        return !waits && (best == count - 1 || isAlike)
     }
 
     private func best(of ranks: ArraySlice<Rank>) -> Int {
