@@ -29,4 +29,15 @@ struct SyncTurnsTests {
         var turns = SyncTurns(order: [1, 0], stepNanoseconds: 120, answerNanoseconds: 0, at: 0)
         #expect([50, 59, 60].map { turns.next(among: [0], at: $0) } == [nil, nil, 0])
     }
+
+    @Test("a node that always waits for a sync gives way to the others")
+    func lagging() {
+        var turns = SyncTurns(order: [0, 1], stepNanoseconds: 1, answerNanoseconds: nil, at: 0)
+        turns.syncsPerTurn = 2
+        for expected in [0, 0, 1, 1, 0] {
+            let next = turns.next(among: [0, 1], at: 0)
+            #expect(next == expected)
+            turns.notePass(of: expected, at: 0)
+        }
+    }
 }

@@ -106,17 +106,6 @@ struct WriteTrailTests {
         #expect(goesOn == (waiting.count == 1))
     }
 
-    @Test("a node that always waits for a sync gives way to the others")
-    func turns() throws {
-        var turns = SyncTurns(order: [0, 1], stepNanoseconds: 1, answerNanoseconds: nil, at: 0)
-        turns.syncsPerTurn = 2
-        for expected in [0, 0, 1, 1, 0] {
-            let next = turns.next(among: [0, 1], at: 0)
-            #expect(next == expected)
-            turns.notePass(of: expected, at: 0)
-        }
-    }
-
     @Test("writes on changing quorums don't prolong the trail", arguments: 0..<UInt64(3))
     func changingQuorums(seed: UInt64) {
         let loss = lose(members: 3, seed: seed) { request in
