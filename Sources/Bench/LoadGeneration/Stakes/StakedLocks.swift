@@ -113,11 +113,17 @@ final class StakedLocks: Stakes {
         lock.take(at: now, until: now + plan.pace.timeout(Self.wait.later))
     }
 
+    /// All at once, since the locks of a batch would expire while each release waits for its syncs.
     private func withdrawLocksOfBlackout(then done: @escaping () -> Void) {
-        guard let lock = ofBlackout.popLast() else { return done() }
-        lock.withdraw { [self] in
-            all.removeAll { $0 === lock && lock.isIdle }
-            withdrawLocksOfBlackout(then: done)
+        let locks = ofBlackout
+        ofBlackout = []
+        var left = locks.count
+        for lock in locks {
+            lock.withdraw { [self] in
+                all.removeAll { $0 === lock && lock.isIdle }
+                left -= 1
+                if left == 0 { done() }
+            }
         }
     }
 
