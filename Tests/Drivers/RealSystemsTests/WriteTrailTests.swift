@@ -115,6 +115,16 @@ struct WriteTrailTests {
         #expect(loss.last.number < 70)
     }
 
+    @Test("a trail that runs out of time has had a wide batch, and doesn't pass while it suspects one")
+    func slowBatches() {
+        #expect(WriteTrail(Self.writes, members: 3, after: SyncEvidence(), seed: 0).overlapWidth == Self.writes.widest)
+        for left: Set<String> in [[], ["/log"]] {
+            let batch = { (request: Request, _: Int) in request.sync(on: [1], leaving: left) }
+            let loss = lose(members: 3, pace: 0.95, batch: batch) { $0.sync(on: $0.order) }
+            #expect(loss.evidence.isComplete == left.isEmpty)
+        }
+    }
+
     @Test("it is one of a batch, if only that leaves changes in the log")
     func batch() {
         let ends = ["/log", "/other-log", "/trace"].map { file in

@@ -95,8 +95,9 @@ struct WriteTrail {
     }
 
     /// How many writes should go out during the next one's sync. Some bugs need a batch as large as the load's.
+    /// That comes first, since any overlap may end the trail.
     var overlapWidth: Int {
-        guard overlaps > 0 else { return 1 }
+        guard overlaps != 1 else { return 1 }
         let isWide = overlaps < (suspectedOverlap == nil ? min(3, surveyTurns) : neededOverlaps)
         return isWide ? writes.widest : 2
     }
@@ -234,7 +235,10 @@ struct WriteTrail {
         ofKind.count { $0.write.rotation != nil } >= surveyTurns
     }
 
-    var isComplete: Bool { hasEnded && isSurveyed && (overlaps > 0 || writes.widest == 0) }
+    var isComplete: Bool {
+        let leastOverlaps = suspectedOverlap == nil ? min(1, neededOverlaps) : neededOverlaps
+        return hasEnded && isSurveyed && overlaps >= leastOverlaps
+    }
 
     var unsyncedKind: String? { steps.last.flatMap { $0.write.synced.isEmpty ? writes.kinds[$0.write.kind] : nil } }
 
