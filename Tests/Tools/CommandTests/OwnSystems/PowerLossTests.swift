@@ -216,7 +216,7 @@ struct PowerLossTests {
             1,
             of: [
                 ("unused-dsync", "power-off 0"), ("reopen", "power-off all"), ("dsync", "power-off all"),
-                ("none", "pause 0; 200ms power-off 0"),
+                ("fsync", "pause 0; 200ms power-off 0"),
             ]))
     func untested(way: String, fault: String) async throws {
         let run = try await run(way, fault)
