@@ -66,8 +66,8 @@ struct PowerLossTests {
     func marks(way: String, status: Int32) async throws {
         let run = try await OwnSystem.run(
             OwnSystem.smallStore("durable.py", way: way, nodes: 1),
-            "--clients 2 --think 5ms --warm-up 0s --duration 9s --timeout 20s --key-count 4 "
-                + "--fault '200ms power-off all for 100ms' --fault '5s power-off all for 100ms'")
+            "--clients 2 --think 5ms --warm-up 0s --duration 13s --timeout 20s --key-count 4 "
+                + "--fault '200ms power-off all for 100ms' --fault '6s power-off all for 100ms'")
         #expect(run.result.status == status, "\(run.result.testDescription)")
     }
 
