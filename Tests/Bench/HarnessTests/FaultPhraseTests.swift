@@ -40,6 +40,7 @@ struct FaultPhraseTests {
                 "1s kill leader; 2s power-off all for 1s",
                 "1 kill 0; 2 power-off 0; 2 power-off 1; 2 power-off 2; 3 restart 0; 3 restart 1; 3 restart 2"
             ),
+            ("1s kill 0 at majority", "1 kill 0 at majority"),
             ("1s Kill Leader", "1 kill 0"),
             ("1s slow disk all x2", "1 slow disk 0 x2; 1 slow disk 1 x2; 1 slow disk 2 x2"),
             ("1s slow disk 0,2 x2 for 1s", "1 slow disk 0 x2; 1 slow disk 2 x2; 2 slow disk 0 x1; 2 slow disk 2 x1"),

@@ -60,7 +60,7 @@ struct FaultPhrase {
 
     /// For words that would otherwise pass for roles.
     private var adviceOnNames: String? {
-        let names = words.dropFirst().flatMap { $0.split(whereSeparator: ",|>".contains) }
+        let names = words.dropFirst().prefix(1).flatMap { $0.split(whereSeparator: ",|>".contains) }
         if verb == "stop" { return "write 'kill' to end a node, or 'pause' to freeze it" }
         if verb == "partition", names.contains("clients") {
             return "name the clients by their numbers, as in 'partition c0,c1|rest'"
