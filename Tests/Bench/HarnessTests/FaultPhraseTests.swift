@@ -5,9 +5,9 @@ import Testing
 @Suite("Faults as people write them")
 struct FaultPhraseTests {
     /// The faults with their seconds on three nodes, of which the first that runs leads.
-    private func written(_ script: String) throws -> String {
+    private func written(_ script: String, rolesOfLast roles: [String] = []) throws -> String {
         var expansion = FaultExpansion(nodes: 3)
-        var resolver = FaultResolver(ClusterRoles(fixed: [[], [], []], hasLeader: true), firstLeader: NodeID(0))
+        var resolver = FaultResolver(ClusterRoles(fixed: [[], [], roles], hasLeader: true), firstLeader: NodeID(0))
         let timed = try TimedFault.texts(in: script).flatMap {
             try TimedFault(parsing: $0).occurrences(within: .seconds(8))
         }
@@ -55,7 +55,8 @@ struct FaultPhraseTests {
         arguments: [
             ("kill leader at 2s for 1s", "'2s kill leader for 1s'"), ("1s pause leader 2s", "'for 2s'"),
             ("2 kill 1", "'2s kill 1'"), ("20ms: kill 1", "'20ms kill 1'"),
-            ("1s partition clients|servers", "'partition c0,c1|rest'"), ("kill majority", "'0,1'"),
+            ("1s partition clients|servers", "'partition c0,c1|rest'"), ("1s kill majority", "'0,1'"),
+            ("1s partition clients|rest", "'partition c0,c1|rest'"),
             ("1s kill 0-1", "'0,1'"), ("1s stop leader", "'pause' to freeze it"),
             ("1s delay leader>rest 9ms", "'delay 0>1 9ms'"), ("1s slow disk followers x2", "'slow disk 1,2 x2'"),
         ])
@@ -71,4 +72,9 @@ struct FaultPhraseTests {
             "1s partition 0|1", "1s partition 0,1|1,2",
         ])
     func refused(script: String) { #expect(throws: FaultTextError.self) { try written(script) } }
+
+    @Test("a system's own role may have any name", arguments: ["majority", "minority", "clients"])
+    func ownRole(name: String) throws {
+        #expect(try written("1s partition \(name)|rest", rolesOfLast: [name]) == "1 partition 2|rest")
+    }
 }

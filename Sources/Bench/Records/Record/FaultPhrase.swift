@@ -58,18 +58,13 @@ struct FaultPhrase {
         if verb == "slow", last.last == "x" { words[words.count - 1] = "x" + last.dropLast() }
     }
 
-    /// For words that would otherwise pass for roles.
     private var adviceOnNames: String? {
-        let names = words.dropFirst().prefix(1).flatMap { $0.split(whereSeparator: ",|>".contains) }
         if verb == "stop" { return "write 'kill' to end a node, or 'pause' to freeze it" }
-        if verb == "partition", names.contains("clients") {
+        if let sides, Set([sides.first, sides.second]) == ["clients", "servers"] {
             return "name the clients by their numbers, as in 'partition c0,c1|rest'"
         }
-        let isGroup = { (name: Substring) in
-            ["majority", "minority"].contains(name)
-                || (name.first?.isNumber == true && name.contains("-") && !targets.isEmpty)
-        }
-        return names.contains(where: isGroup) ? "name each node, as in '0,1'" : nil
+        let hasRange = targets.contains { $0.first?.isNumber == true && $0.contains("-") }
+        return hasRange ? "name each node, as in '0,1'" : nil
     }
 
     /// A slow node or link keeps its role, so a group of roles would strike the same one again and again.

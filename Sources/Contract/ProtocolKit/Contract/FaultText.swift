@@ -25,9 +25,15 @@ public struct FaultTextError: Error, Sendable, Hashable, CustomStringConvertible
 
     /// A role that no node of the system has.
     init(unknownRole role: String, in text: String, roles: [String]) {
-        description =
-            "'\(text)' names no role of this system: it has no \(role); write a node's number"
-            + (roles.isEmpty ? "" : " or one of \(roles.joined(separator: ", "))")
+        let others = roles.isEmpty ? "" : " or one of \(roles.joined(separator: ", "))"
+        let advice =
+            switch role {
+            case "majority", "minority": "name each node, as in '0,1'"
+            case "clients" where text.hasPrefix("partition"):
+                "name the clients by their numbers, as in 'partition c0,c1|rest'"
+            default: "write a node's number" + others
+            }
+        description = "'\(text)' names no role of this system: it has no \(role); \(advice)"
     }
 
     /// A role that no suitable node has at the fault's time.
