@@ -9,6 +9,7 @@ import Workload
 struct FaultScheduleTests {
     /// Three nodes that know as little about themselves as those on sockets. Times are in milliseconds.
     private final class Cluster: FaultTarget {
+        var cutsPowerOfDeadNodes = true
         struct Refused: Error {}
 
         var now: UInt64 = 0
@@ -96,6 +97,14 @@ struct FaultScheduleTests {
         cluster.diesAt = 0
         try run("1ms kill \(dead); 2ms power-off 0; 2ms power-off 1")
         #expect(cluster.applied == ["1 kill \(dead)", "2 power-off 0", "2 power-off 1"])
+    }
+
+    @Test("a loss of power misses a dead node whose data it can't take", arguments: [0, 1])
+    func deadNodeKeepsData(dead: Int) throws {
+        cluster.diesAt = 0
+        cluster.cutsPowerOfDeadNodes = false
+        let records = try run("1ms kill \(dead); 2ms power-off 0; 2ms power-off 1")
+        #expect(records.compactMap(\.failure) == ["node \(dead) was down"])
     }
 
     @Test("a fault that the cluster refuses isn't in force")

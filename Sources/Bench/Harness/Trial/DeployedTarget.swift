@@ -76,6 +76,8 @@ struct DeployedTarget: FaultTarget {
         if !isKill { strike("\(fault)", fault) }
     }
 
+    var cutsPowerOfDeadNodes: Bool { true }
+
     func cutPower(_ fault: Fault, number: Int, along others: [NodeID]) throws {
         strike("\(fault)", fault)
         let stakes = PowerStakes(place: { stake(number) }, load: load)

@@ -235,7 +235,8 @@ package struct FaultSchedule {
             (record.fault, record.role) = ("\(fault)", resolved.role)
             let companions = fault.powerLoss == nil ? [] : companions(of: resolved)
             // A dead node loses power only beside one that runs, whose syncs are tested.
-            if !continuesLoss, !companions.contains(where: { active.state(of: $0, in: target) == .up }) {
+            let isBesideLiveNode = continuesLoss || companions.contains { active.state(of: $0, in: target) == .up }
+            if !isBesideLiveNode || !target.cutsPowerOfDeadNodes {
                 record.failure = active.obstacle(to: fault, before: left, in: target)
             }
             guard record.failure == nil else { return record }

@@ -32,6 +32,8 @@ package protocol FaultTarget {
     func apply(_ fault: Fault) throws
     /// Applies a `power-off`, which has a position in the plan. The other nodes lose power at the same moment, by the next faults.
     func cutPower(_ fault: Fault, number: Int, along others: [NodeID]) throws
+    /// Whether a `power-off` can take the unsynced data of a node that has died earlier.
+    var cutsPowerOfDeadNodes: Bool { get }
     /// Says why a node has refused an operator's order since it was applied. Orders count from 0.
     func refusal(ofOrder number: Int) -> String?
     /// Starts a user's command, and doesn't wait for it.

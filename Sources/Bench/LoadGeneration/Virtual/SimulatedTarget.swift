@@ -11,6 +11,7 @@ struct SimulatedTarget: FaultTarget {
     /// The load calls only within the window, and virtual time stands still during a call.
     var isOver: Bool { false }
     var timesRestarts: Bool { false }
+    var cutsPowerOfDeadNodes: Bool { false }
 
     func state(of node: Int) -> NodeState? { run.isUp(node) ? .up : run.isStarting(node) ? .starting : .down }
 
