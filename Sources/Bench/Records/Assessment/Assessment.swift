@@ -139,14 +139,24 @@ package enum Assessment {
     private static func note(onUnsyncedDataIn record: TrialRecord) -> String? {
         guard record.verdict.isCorrect, !record.plan.runsInSimulator, record.storage != .memory else { return nil }
         let faults = record.happenedFaults
-        let struck = Set(faults.filter { $0.powerLoss != nil }.flatMap(\.nodes))
-        guard struck.isEmpty else {
-            guard struck.count < record.plan.nodes else { return nil }
+        if faults.contains(where: { $0.powerLoss != nil }) {
+            guard mostNodesWithoutPower(under: faults) < record.plan.nodes else { return nil }
             return "the nodes that kept power can make up for missing syncs; 'power-off all' tests those"
         }
         let killed = faults.compactMap(\.killedNode).filter { !faults.contains(.wipe($0)) }
         guard killed.contains(where: { faults.contains(.restart($0)) }) else { return nil }
         return "a killed node keeps its unsynced data, so this run says nothing about a loss of power"
+    }
+
+    private static func mostNodesWithoutPower(under faults: [Fault]) -> Int {
+        var nodes: Set<NodeID> = []
+        var most = 0
+        for fault in faults {
+            if fault.powerLoss != nil { nodes.formUnion(fault.nodes) }
+            if case .restart(let node) = fault { nodes.remove(node) }
+            most = max(most, nodes.count)
+        }
+        return most
     }
 
     private static func explainViolations(in record: inout TrialRecord, by servers: ServerObservation) {

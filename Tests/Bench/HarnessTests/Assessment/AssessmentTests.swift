@@ -239,17 +239,21 @@ struct AssessmentTests {
         #expect(try Threshold(parsing: "\(metric) < 5ms").judge(record, as: .require).hasPassed == passes)
     }
 
-    @Test("a pass after a loss of some nodes' power says what it leaves untested", arguments: [1, 3])
-    func partialPowerLoss(struck: Int) throws {
-        let faults = (0..<struck).map { "1s power-off \($0)" } + (0..<struck).map { "2s restart \($0)" }
+    @Test(
+        "a pass after a loss of some nodes' power says what it leaves untested",
+        arguments: [[[0]], [[0], [1, 2]], [[0, 1, 2]]])
+    func partialPowerLoss(groups: [[Int]]) throws {
+        let faults = groups.enumerated().flatMap { place, nodes in
+            nodes.map { "1.\(place)s power-off \($0)" } + nodes.map { "1.\(place)5s restart \($0)" }
+        }
         var seen = try ObservedTrial.observations(faults: faults)
         seen.measured.plan.nodes = 3
         seen.measured.plan.durability = .synced
-        for place in 0..<struck {
+        for place in faults.indices where faults[place].contains("power-off") {
             seen.faults[place].wasReached = true
             seen.faults[place].reachedAfterNanoseconds = .seconds(1)
         }
         #expect(seen.assessed.verdict.isCorrect)
-        #expect(seen.assessed.warnings.contains { $0.contains("'power-off all'") } == (struck == 1))
+        #expect(seen.assessed.warnings.contains { $0.contains("'power-off all'") } == (groups[0].count == 1))
     }
 }
