@@ -137,6 +137,14 @@ struct WriteTrailTests {
         #expect(ends[2] > 20)
     }
 
+    @Test("the load's unsynced changes in one log don't excuse those of a batch")
+    func olderChanges() {
+        let loss = lose(
+            batch: { request, _ in request.sync(["/log0"], leaving: ["/log1"]) },
+            { _ in [0: FolderImage.Changes(synced: ["/log0"], unsynced: ["/log1": 0])] })
+        #expect(loss.last.number == 7)
+    }
+
     @Test(
         "a node that leaves batches unsynced prevents a pass, unless that happens only once", arguments: [[2], [2, 6]])
     func batchOfOneNode(overlaps: [Int]) {

@@ -147,7 +147,8 @@ struct WriteTrail {
     /// Whether single writes sync a file when they change it.
     private func isCleanLog(_ file: FollowedWrite.File) -> Bool {
         let synced = steps.count { $0.write.synced.contains(file) }
-        let abandoned = steps.count { $0.write.abandoned.contains(file) }
+        // The load may have left older changes, which say nothing about single writes.
+        let abandoned = steps.count { $0.write.abandoned.contains(file) && $0.write.behind.contains(file) }
         return synced > 2 * abandoned && !steps.contains { $0.left.contains(file.name) }
     }
 
