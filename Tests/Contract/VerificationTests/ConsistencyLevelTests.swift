@@ -156,4 +156,14 @@ struct ConsistencyLevelTests {
                 "\(violation.counterexample().text)")
         }
     }
+
+    @Test("a key that stays undecided in its second try prevents a pass")
+    func undecidedAmongMany() {
+        let cold: [Operation] = (1...8).flatMap {
+            [Operation.put($0, 1, by: 0, (0, 10)), .get($0, returning: 1, by: 1, (20, 30))]
+        }
+        #expect(ConsistencyChecker.check(history: cold, model: .regular).isCorrect)
+        let history = cold + [.increment(0, returning: 1, by: 2, (0, 10))]
+        #expect(ConsistencyChecker.check(history: history, model: .regular).reason?.hasPrefix("key 0") == true)
+    }
 }
