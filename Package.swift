@@ -507,7 +507,8 @@ let package = Package(
             ], path: "Tests/Tools/CommandTests",
             exclude: [
                 "first_screen.py", "Lies/products", "Lies/small_bank.py", "OwnSystems/replicas.py",
-                "OwnSystems/store.py", "OwnSystems/dirty.py", "OwnSystems/durable.py", "OwnSystems/forwarder.py",
+                "OwnSystems/store.py", "OwnSystems/dirty.py", "OwnSystems/durable.py", "OwnSystems/batches.py",
+                "OwnSystems/forwarder.py",
                 "OwnSystems/libraries.py", "OwnSystems/small_http.py", "OwnSystems/checkpoints.py",
                 "OwnSystems/synced_cluster.py",
                 "RealSystems/bystander.py", "RealSystems/slow_link.py", "RealSystems/small_store.py",

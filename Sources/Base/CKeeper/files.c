@@ -96,6 +96,40 @@ long cfiles_copy_changes(const char *source, const char *target, long sector_byt
     return closing(from, to, to < 0 ? -1 : copy_changes(from, to, sector_bytes, most));
 }
 
+enum { page_bytes = 4096, header_bytes = 64 };
+
+static _Bool has_text(const char *pages, size_t length, const char *text) {
+    size_t size = strlen(text);
+    if (memmem(pages, length, text, size)) return 1;
+    for (size_t page = page_bytes; page < length; page += page_bytes) {
+        size_t reach = length - page < header_bytes + size ? length - page : header_bytes + size;
+        for (size_t head = 1; head < size; head++) {
+            if (pages[page - 1] != text[head - 1] || memcmp(pages + page - head, text, head) != 0) continue;
+            if (memmem(pages + page, reach, text + head, size - head)) return 1;
+        }
+    }
+    return 0;
+}
+
+unsigned long cfiles_find(const char *path, const char *texts, int count) {
+    int file = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+    if (file < 0) return 0;
+    posix_fadvise(file, 0, 0, POSIX_FADV_RANDOM);
+    char pages[16 * page_bytes];
+    unsigned long found = 0;
+    for (off_t start = 0; (start = lseek(file, start, SEEK_DATA)) >= 0; start += sizeof pages - page_bytes) {
+        ssize_t length = pread(file, pages, sizeof pages, start);
+        if (length <= 0) break;
+        const char *text = texts;
+        for (int place = 0; place < count; place++) {
+            if (!(found >> place & 1) && has_text(pages, length, text)) found |= 1UL << place;
+            text += strlen(text) + 1;
+        }
+    }
+    close(file);
+    return found;
+}
+
 long cfiles_birth(const char *path) {
     struct statx facts;
     if (statx(AT_FDCWD, path, 0, STATX_BTIME, &facts) != 0 || !(facts.stx_mask & STATX_BTIME)) return 0;

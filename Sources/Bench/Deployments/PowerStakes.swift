@@ -24,7 +24,7 @@ package protocol BlackoutLoad {
     func write(_ role: BlackoutRole) -> Int
 
     /// Nil if the load is lost.
-    var step: BlackoutStep? { get }
+    var writeProgress: BlackoutProgress? { get }
 
     func releaseUsers()
 }

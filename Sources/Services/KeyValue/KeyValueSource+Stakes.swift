@@ -31,7 +31,16 @@ extension KeyValueSource: WriteStakingSource {
             ("an append", ["append"], list, .append(key: list, value: values[4])),
         ]
         return writes.filter { $0.needs.allSatisfy(kinds.contains) }.map {
-            ($0.command, .get(key: $0.key), .delete(key: $0.key), "echo DEL \($0.key.text)", $0.kind)
+            let marker = writtenValue(of: $0.command)?[0..<KeyValueNaming.identityBytes].text
+            return ($0.command, .get(key: $0.key), .delete(key: $0.key), "echo DEL \($0.key.text)", $0.kind, marker)
+        }
+    }
+
+    private static func writtenValue(of command: KeyValueCommand) -> Bytes? {
+        switch command {
+        case .put(_, let value), .append(_, let value): value
+        case .compareAndSet(_, _, let value): value
+        default: nil
         }
     }
 }
@@ -41,7 +50,7 @@ extension LeanSource: WriteStakingSource {
         -> [StakedWrite]
     {
         KeyValueSource.stakedWrites(number, options: options, with: extras).map {
-            (LeanCommand($0.write), LeanCommand($0.read), LeanCommand($0.removal), $0.shellCommand, $0.kind)
+            (LeanCommand($0.write), LeanCommand($0.read), LeanCommand($0.removal), $0.shellCommand, $0.kind, $0.marker)
         }
     }
 }

@@ -122,6 +122,10 @@ extension LockSource: LockStakingSource {
         firstLock = Self.firstStakedLock(of: options) &+ UInt32(number)
     }
 
+    package static func marker(ofStakedLock number: UInt16, options: WorkloadOptions) -> String {
+        String(firstStakedLock(of: options) &+ UInt32(number))
+    }
+
     package init(loadLock position: Int, user: Int, options: WorkloadOptions) {
         var single = options
         single.keys = .uniform

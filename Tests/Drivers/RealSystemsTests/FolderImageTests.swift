@@ -170,4 +170,13 @@ final class FolderImageTests {
         try image.restore()
         #expect(read("log")?.contains("n") == false)
     }
+
+    @Test("it finds only synced markers, also across the header of a page", arguments: [1, 15, 16], ["", "header"])
+    func markers(pages: Int, header: String) throws {
+        let synced = "first" + String(repeating: ".", count: 4_096 * pages - 8) + "sec\(header)ond"
+        try write(synced, to: "log")
+        let image = try FolderImage(of: folder, keeping: [])
+        try write(synced + "third", to: "log")
+        #expect(image.find(["third", "second", "first", "secret"], in: ["", "/log"]) == ["first", "second"])
+    }
 }

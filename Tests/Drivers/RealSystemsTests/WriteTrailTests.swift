@@ -22,12 +22,14 @@ struct WriteTrailTests {
     }
 
     private static let writes = BlackoutWrites(kinds: ["a put", "a cas", "a delete"])
+    private static let answered = BlackoutProgress(open: 0, answers: 32)
     /// The time of each write, as a share of the usual time for all.
     private static let paces = [0.02, 0.1, 0.5]
 
     private func lose(
         members: Int = 1, pace: Double = 0.02, seed: UInt64 = 0, after earlier: SyncEvidence = SyncEvidence(),
-        overlap: [Int]? = nil, batch: ((Request, _ overlaps: Int) -> [Int: FolderImage.Changes])? = nil,
+        showsMarkers: Bool = true, overlap: [Int]? = nil,
+        batch: ((Request, _ overlaps: Int) -> [Int: FolderImage.Changes])? = nil,
         _ store: (Request) -> [Int: FolderImage.Changes]
     ) -> (last: Request, evidence: SyncEvidence) {
         var trail = WriteTrail(Self.writes, members: members, after: earlier, seed: seed)
@@ -36,15 +38,17 @@ struct WriteTrailTests {
             let rotation = trail.rotation(for: kind)
             let order = (0..<members).map { ($0 + (rotation ?? 0)) % members }
             let request = Request(number: trail.count + 1, kind: kind, order: order)
-            let write = FollowedWrite(kind: kind, rotation: rotation, store(request))
+            var changes = store(request)
+            for member in changes.keys where showsMarkers { changes[member]?.markers = ["a"] }
+            let write = FollowedWrite(kind: kind, rotation: rotation, changes, markers: ["a"])
             if trail.goesOn(after: write, timeShare: Double(request.number) * pace) {
                 let second = overlap.map {
                     FollowedWrite(kind: 0, rotation: 0, request.sync(on: $0))
                 }
-                guard trail.wantsOverlap else { continue }
-                if trail.goesOn(afterOverlap: second ?? write) {
-                    let last = batch.map { FollowedWrite(kind: 0, rotation: 0, $0(request, trail.overlaps)) }
-                    if trail.goesOn(afterBatch: last ?? write) { continue }
+                guard trail.nextBatch != nil else { continue }
+                if trail.goesOn(inBatch: second ?? write, Self.answered, isFirst: true) {
+                    let last = batch.map { FollowedWrite(kind: 0, rotation: 0, $0(request, trail.batches.count + 1)) }
+                    if trail.goesOn(afterBatch: last ?? write, Self.answered) { continue }
                 }
             }
             var evidence = earlier
@@ -81,7 +85,7 @@ struct WriteTrailTests {
         var trail = WriteTrail(BlackoutWrites(kinds: ["a write"]), members: 1, after: SyncEvidence(), seed: 0)
         let write = FollowedWrite(kind: 0, rotation: 0, [0: FolderImage.Changes(synced: ["/log"])])
         while trail.goesOn(after: write, timeShare: Double(trail.count)) {}
-        #expect(trail.wantsOverlap && !trail.isComplete)
+        #expect(trail.nextBatch != nil && !trail.isComplete)
     }
 
     @Test("the writes of a single user need no overlap")
@@ -102,7 +106,8 @@ struct WriteTrailTests {
             _ = trail.goesOn(after: FollowedWrite(kind: 0, rotation: 0, request.sync(on: nodes)), timeShare: 0)
         }
         let changes = request.sync(on: 0..<3).merging(request.sync(on: waiting, leaving: ["/log"])) { $1 }
-        let goesOn = trail.goesOn(afterBatch: FollowedWrite(kind: 0, rotation: 0, changes, waiting: waiting))
+        let goesOn = trail.goesOn(
+            afterBatch: FollowedWrite(kind: 0, rotation: 0, changes, waiting: waiting), Self.answered)
         #expect(goesOn == (waiting.count == 1))
     }
 
@@ -117,7 +122,7 @@ struct WriteTrailTests {
 
     @Test("a trail that runs out of time has had a wide batch, and doesn't pass while it suspects one")
     func slowBatches() {
-        #expect(WriteTrail(Self.writes, members: 3, after: SyncEvidence(), seed: 0).overlapWidth == Self.writes.widest)
+        #expect(WriteTrail(Self.writes, members: 3, after: SyncEvidence(), seed: 0).batches.width == Self.writes.widest)
         for left: Set<String> in [[], ["/log"]] {
             let batch = { (request: Request, _: Int) in request.sync(on: [1], leaving: left) }
             let loss = lose(members: 3, pace: 0.95, batch: batch) { $0.sync(on: $0.order) }
@@ -199,6 +204,14 @@ struct WriteTrailTests {
         #expect(lose { [0: FolderImage.Changes(synced: ["/log"], growth: $0.kind == kind ? 9 : 80)] }.last.kind == kind)
     }
 
+    @Test("it is of a kind whose value isn't in the synced log", arguments: 1..<3)
+    func unmarked(kind: Int) {
+        let loss = lose(showsMarkers: false) {
+            [0: FolderImage.Changes(synced: ["/log"], markers: $0.kind == kind ? [] : ["a"])]
+        }
+        #expect(loss.last.kind == kind)
+    }
+
     @Test("it is a rare one that leaves changes in the log", arguments: [4, 7, 10, 19])
     func rare(period: Int) {
         #expect(lose { $0.sync(leaving: $0.number % period == 0 ? ["/log"] : []) }.last.number % period == 0)
@@ -245,5 +258,22 @@ struct WriteTrailTests {
         let loss = lose(members: 3, pace: 2) { $0.sync(on: $0.order) }
         #expect(loss.last.number == 5)
         #expect(loss.evidence.gap?.hasPrefix("too few writes") == true)
+    }
+
+    @Test("without markers, a sound store's loss comes within a batch", arguments: paces)
+    func lastBatch(pace: Double) {
+        let losses = [
+            lose(pace: pace, showsMarkers: false) { $0.sync(leaving: ["/trace"]) },
+            lose(members: 3, pace: pace, showsMarkers: false) { $0.sync(on: $0.order.prefix(2)) },
+        ]
+        for loss in losses { #expect(loss.evidence.writes == loss.last.number + 1 && loss.evidence.gap == nil) }
+    }
+
+    @Test("without markers, a suspect write and a batch each need a loss")
+    func suspectBeforeBatch() {
+        let store = { (request: Request) in request.sync(leaving: request.kind == 1 ? ["/log"] : []) }
+        let first = lose(showsMarkers: false, store)
+        #expect(first.last.kind == 1 && first.evidence.gap?.contains("to test a batch") == true)
+        #expect(lose(after: first.evidence, showsMarkers: false, store).evidence.gap == nil)
     }
 }

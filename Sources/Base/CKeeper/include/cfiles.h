@@ -12,6 +12,10 @@ int cfiles_copy_attributes(const char *source, const char *target);
 // Copies the first `most` sectors in which a file differs from its older copy, and returns how many differed.
 long cfiles_copy_changes(const char *source, const char *target, long sector_bytes, long most);
 
+// Searches a regular file for up to 64 short texts, each of which ends with a zero. Sets a bit for each one that it has.
+// A log may put the header of a page within a text.
+unsigned long cfiles_find(const char *path, const char *texts, int count);
+
 // When a file was created, in nanoseconds since 1970; 0 if the file system doesn't say.
 long cfiles_birth(const char *path);
 

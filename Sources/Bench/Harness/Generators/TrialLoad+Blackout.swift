@@ -28,7 +28,7 @@ extension TrialLoad: BlackoutLoad {
         return status().blackoutKind ?? 0
     }
 
-    var step: BlackoutStep? { status().blackoutStep }
+    var writeProgress: BlackoutProgress? { status().blackoutProgress }
 
     func releaseUsers() { ask(.endBlackout) }
 }

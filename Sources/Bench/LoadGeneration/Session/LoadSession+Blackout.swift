@@ -2,19 +2,8 @@ import Measurement
 import ProtocolKit
 import Records
 
-/// The state of the latest write that a ``Blackout`` has asked for.
-package enum BlackoutStep: Sendable, Codable {
-    case underWay
-    /// Some of the overlapping writes are answered, and others are under way.
-    case partlyWritten
-    case written
-    /// Other requests have ended in its place, or it has failed. The next one may follow.
-    case prepared
-    case impossible
-}
-
 /// Whether a write of a ``Blackout`` goes out alone, or overlaps others. Those are of the first kind.
-package enum BlackoutRole: Sendable, Codable, Equatable {
+package enum BlackoutRole: Sendable, Codable {
     case alone
     case leading
     /// Several that go out together, each from another client.
@@ -30,6 +19,8 @@ package struct BlackoutWrites: Sendable, Codable {
     package var most = 200
     /// The most that can overlap another; 0 if they are those of the only user.
     package var widest = 32
+    /// The answers that a wide batch needs to count as tested.
+    package var fewestAnswers = 1
     /// When the users' latest writes before it were sent and answered.
     package var earlier: [Range<UInt64>] = []
     /// False if they are the users' own, and the load has more than ``mostKeys``.
@@ -47,12 +38,11 @@ struct Blackout {
     /// The users that wait.
     var held: [(attempt: LoadMachine.Attempt, writes: Bool)] = []
     private(set) var role = BlackoutRole.alone
-    private(set) var step: BlackoutStep?
+    var progress: BlackoutProgress?
     /// The position of the latest write's kind in ``BlackoutWrites/kinds``.
     var kind = 0
     /// Counts the steps, since a write that was given up may still end.
     private(set) var serial = 0
-    private var openWrites = 0
     /// How many users are still to begin one of those writes.
     var wantedUsers = 0
     /// By user, whether the operation that is under way writes.
@@ -61,19 +51,9 @@ struct Blackout {
     mutating func begin(_ role: BlackoutRole) {
         self.role = role
         serial += 1
-        openWrites = role.count
-        step = openWrites > 0 ? .underWay : .prepared
+        progress = BlackoutProgress(open: role.count)
         wantedUsers = 0
         running = [:]
-    }
-
-    mutating func endWrite(as outcome: BlackoutStep) {
-        openWrites -= 1
-        if outcome == .written || step == .partlyWritten {
-            step = openWrites > 0 ? .partlyWritten : .written
-        } else if openWrites == 0 {
-            step = outcome
-        }
     }
 }
 
@@ -83,6 +63,8 @@ extension LoadSession {
         guard blackout != nil, share.generator == 0, var writes = possibleWrites else { return nil }
         writes.earlier = leadUp?.writes ?? []
         writes.widest = min(writes.widest, max(2, plan.clients * plan.inFlight - 1))
+        // Few users may have a write, and those may conflict.
+        writes.fewestAnswers = min((writes.widest + 2) / 3, stakes == nil ? 2 : .max)
         return writes
     }
 
@@ -111,8 +93,8 @@ extension LoadSession {
             guard let stakes else { return letUsersWrite(role) }
             blackout?.begin(role)
             guard let serial = blackout?.serial else { return }
-            let kind = stakes.placeMore(role) { [unowned self] step in
-                if blackout?.serial == serial { blackout?.endWrite(as: step) }
+            let kind = stakes.placeMore(role) { [unowned self] outcome in
+                if blackout?.serial == serial { blackout?.progress?.note(outcome) }
             }
             blackout?.kind = kind
         }
@@ -154,10 +136,10 @@ extension LoadSession {
     func noteEndInBlackout(of user: Int, _ ending: Ending) {
         guard let writes = blackout?.running.removeValue(forKey: user) else { return }
         if writes, case .answered = ending {
-            blackout?.endWrite(as: .written)
+            blackout?.progress?.note(.written(marker: nil))
         } else if case .overlapping? = blackout?.role {
             // The next user would come too late for the overlap.
-            blackout?.endWrite(as: .prepared)
+            blackout?.progress?.note(.prepared)
         } else {
             blackout?.wantedUsers = 1
             // The user's own bookkeeping comes first.

@@ -48,7 +48,7 @@ package struct LoadStatus: Sendable, Codable {
     package var isStaking = false
     /// The next four are for a ``Blackout``.
     package var drainingUsers = 0
-    package var blackoutStep: BlackoutStep?
+    package var blackoutProgress: BlackoutProgress?
     package var blackoutKind: Int?
     package var blackoutWrites: BlackoutWrites?
     /// See ``Stakes/heldAcross``.
@@ -79,7 +79,7 @@ package struct LoadStatus: Sendable, Codable {
         knowsWrites = knowsWrites && other.knowsWrites
         isStaking = isStaking || other.isStaking
         drainingUsers += other.drainingUsers
-        blackoutStep = blackoutStep ?? other.blackoutStep
+        blackoutProgress = blackoutProgress ?? other.blackoutProgress
         blackoutKind = blackoutKind ?? other.blackoutKind
         blackoutWrites = blackoutWrites ?? other.blackoutWrites
         isServing = isServing || other.isServing
@@ -151,7 +151,7 @@ extension LoadSession {
             malformedAnswers: malformedAnswers + unreadAnswers,
             knowsWrites: service.knowsWrites,
             isStaking: stakes?.isPlacing(at: MonotonicClock.now()) == true, drainingUsers: drainingUsers,
-            blackoutStep: blackout?.step, blackoutKind: blackout?.kind, blackoutWrites: blackoutWrites,
+            blackoutProgress: blackout?.progress, blackoutKind: blackout?.kind, blackoutWrites: blackoutWrites,
             heldAcross: stakes?.heldAcross, divergence: divergence, overtime: recorder.overtime ?? [:],
             isServing: recorder.availability?.isServing == true,
             plansSecondTries: phase == .rest && sendsSecondTries && service.doubtingJudge != nil,

@@ -80,7 +80,8 @@ final class SideRequests<ProvidedService: Service> {
                 let makeSource = { source.init(stakedLock: lock, user: $0, options: options) }
                 acquire(from: makeSource, user: user, client: client, then: then)
             },
-            setAlarm: { [self] in session.loop.alarms.set(at: $0, $1) })
+            setAlarm: { [self] in session.loop.alarms.set(at: $0, $1) },
+            marker: { source.marker(ofStakedLock: $0, options: options) })
     }
 
     /// The reads of the keys that get one more write after faults.

@@ -17,6 +17,7 @@ final class StakedLock {
         var acquire:
             (_ lock: UInt16, _ user: Int, _ client: Int, _ then: @escaping (Release?, _ now: UInt64) -> Void) -> Void
         var setAlarm: (_ due: UInt64, @escaping (_ now: UInt64) -> Void) -> Void
+        var marker: (_ lock: UInt16) -> String? = { _ in nil }
     }
 
     private enum State { case wanted, held, challenged, released }
@@ -46,7 +47,7 @@ final class StakedLock {
     var client = 0
     /// The clients that ask for it as soon as it is held.
     var firstRivals: [Int] = []
-    var onGrant: () -> Void = {}
+    var onGrant: (_ marker: String?) -> Void = { _ in }
     private var acquisitions = 0
     private var releases = 0
     /// Whether the rival may be about to get the released lock. A hold is judged only with its release.
@@ -108,7 +109,7 @@ final class StakedLock {
             addRivals(firstRivals)
             requests.setAlarm(max(now, sent + lease / 5 * 3)) { self.challenge(at: $0) }
             requests.setAlarm(max(now, sent + lease)) { _ in self.expire() }
-            onGrant()
+            onGrant(requests.marker(lock))
         }
     }
 

@@ -80,7 +80,7 @@ final class StakedLocks: Stakes {
         return writes
     }
 
-    func placeMore(_ role: BlackoutRole, then done: @escaping (BlackoutStep) -> Void) -> Int {
+    func placeMore(_ role: BlackoutRole, then done: @escaping (BlackoutOutcome) -> Void) -> Int {
         switch role {
         case .alone: takeOrWithdraw(then: done)
         case .leading: take(by: clientOfBlackout, then: done)
@@ -91,7 +91,7 @@ final class StakedLocks: Stakes {
     }
 
     /// Only a few locks can be staked at a time, so earlier ones of a blackout are released.
-    private func takeOrWithdraw(then done: @escaping (BlackoutStep) -> Void) {
+    private func takeOrWithdraw(then done: @escaping (BlackoutOutcome) -> Void) {
         if ofBlackout.last?.isWanted == true { clientOfBlackout += 1 }
         // With a fixed order, a sync that is skipped at a fixed period might always be that of a release.
         if ofBlackout.count > withdrawals % 3 || (freeSlot == nil && !ofBlackout.isEmpty) {
@@ -101,13 +101,13 @@ final class StakedLocks: Stakes {
         take(by: clientOfBlackout, then: done)
     }
 
-    private func take(by client: Int, then done: @escaping (BlackoutStep) -> Void) {
+    private func take(by client: Int, then done: @escaping (BlackoutOutcome) -> Void) {
         guard let slot = freeSlot else { return done(.impossible) }
         let now = MonotonicClock.now()
         let lock = StakedLock(
             slot: slot, lease: plan.workload.leaseNanoseconds, timeout: plan.timeoutNanoseconds, requests, at: now)
         lock.client = client
-        lock.onGrant = { done(.written) }
+        lock.onGrant = { done(.written(marker: $0)) }
         all.append(lock)
         ofBlackout.append(lock)
         lock.take(at: now, until: now + plan.pace.timeout(Self.wait.later))

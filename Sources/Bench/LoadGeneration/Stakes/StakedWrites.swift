@@ -7,7 +7,9 @@ import Records
 /// An eventually consistent store also gets a write through each node during a fault. Some replica misses it, and has
 /// to catch up. The load would hide a replica that doesn't, by overwriting its own keys.
 final class StakedWrites<Operation>: Stakes {
-    typealias Stake = (write: Operation, read: Operation, removal: Operation, shellCommand: String, kind: String)
+    typealias Stake = (
+        write: Operation, read: Operation, removal: Operation, shellCommand: String, kind: String, marker: String?
+    )
     /// Sends an operation with the client that a script's operation at this place has.
     typealias Send = (Operation, _ place: Int, _ then: @escaping (_ isAnswered: Bool) -> Void) -> Void
 
@@ -112,7 +114,7 @@ final class StakedWrites<Operation>: Stakes {
         return writes
     }
 
-    func placeMore(_ role: BlackoutRole, then done: @escaping (BlackoutStep) -> Void) -> Int {
+    func placeMore(_ role: BlackoutRole, then done: @escaping (BlackoutOutcome) -> Void) -> Int {
         switch role {
         case .alone: return advanceSeries(then: done)
         case .leading: writeNewKey(by: failures, then: done)
@@ -122,18 +124,18 @@ final class StakedWrites<Operation>: Stakes {
         return 0
     }
 
-    private func writeNewKey(by client: Int, then done: @escaping (BlackoutStep) -> Void) {
+    private func writeNewKey(by client: Int, then done: @escaping (BlackoutOutcome) -> Void) {
         guard !isSettled, seriesOfBlackouts < Self.mostOfBlackouts, let next = nextSeries().first else {
             return done(.impossible)
         }
         seriesOfBlackouts += 1
         placed.append(next)
-        send(next.write, client) { done($0 ? .written : .prepared) }
+        send(next.write, client) { done($0 ? .written(marker: next.marker) : .prepared) }
     }
 
     /// Each turn begins a series, and takes the older ones a step further. So the latest write of each kind is always
     /// the last one of its key, and no other write hides its loss.
-    private func advanceSeries(then done: @escaping (BlackoutStep) -> Void) -> Int {
+    private func advanceSeries(then done: @escaping (BlackoutOutcome) -> Void) -> Int {
         if unanswered != nil { failures += 1 }
         if due.isEmpty, seriesOfBlackouts < Self.mostOfBlackouts {
             due = [nextSeries()[...]] + later
@@ -154,7 +156,7 @@ final class StakedWrites<Operation>: Stakes {
             guard isAnswered, unanswered == number else { return done(.prepared) }
             unanswered = nil
             if rest.count > 1 { later.append(rest.dropFirst()) }
-            done(.written)
+            done(.written(marker: next.marker))
         }
         return rest.startIndex
     }

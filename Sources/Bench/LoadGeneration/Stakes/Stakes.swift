@@ -11,7 +11,7 @@ protocol Stakes: AnyObject {
     /// Stakes something more at once, or makes room for that, and calls back when each write has ended.
     ///
     /// - Returns: the position of its kind in ``blackoutWrites``.
-    func placeMore(_ role: BlackoutRole, then done: @escaping (BlackoutStep) -> Void) -> Int
+    func placeMore(_ role: BlackoutRole, then done: @escaping (BlackoutOutcome) -> Void) -> Int
 
     /// May stake something that a checkpoint or a finished log has to keep until a loss of power.
     func placeEarly(at now: UInt64)

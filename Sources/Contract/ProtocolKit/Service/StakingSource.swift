@@ -4,7 +4,10 @@
 /// The source of a store's load that can name writes beside that load.
 package protocol WriteStakingSource: OperationSource {
     /// A write beside the load, the read of its key, and the deletion of that. The kind is for people, as in "a cas".
-    typealias StakedWrite = (write: Operation, read: Operation, removal: Operation, shellCommand: String, kind: String)
+    /// The marker is a part of the value that no other write has.
+    typealias StakedWrite = (
+        write: Operation, read: Operation, removal: Operation, shellCommand: String, kind: String, marker: String?
+    )
 
     /// The write of a new key, and then a write of each other kind that the load has, to be sent one after the other.
     /// Each number has keys of its own. Empty if the load has no such writes.
@@ -25,6 +28,9 @@ package protocol LockStakingSource: OperationSource {
 
     /// The same for one of the load's own locks, by its position among them.
     init(loadLock position: Int, user: Int, options: WorkloadOptions)
+
+    /// A part of a staked lock's name that no other lock has.
+    static func marker(ofStakedLock number: UInt16, options: WorkloadOptions) -> String
 
     /// Whether a lock must stay held although its holder has lost the connection.
     static func outlastsConnections(_ promise: any ServicePromise) -> Bool

@@ -20,6 +20,8 @@ extension FolderImage {
         var growth = 0
         /// One of the synced files that is kept, so that its writes can't be held.
         var keptFile: String?
+        /// The markers of answered writes that the image has in the synced files.
+        var markers: Set<String> = []
     }
 
     func mark() -> Mark { Mark(listing: FolderListing(of: folder), generation: generation) }
@@ -58,6 +60,14 @@ extension FolderImage {
             if present.names != mark.listing.names { changes.left.insert("") }
         }
         return changes
+    }
+
+    /// The markers that the image has in these files, of at most 64.
+    func find(_ markers: [String], in paths: Set<String>) -> Set<String> {
+        guard !markers.isEmpty else { return [] }
+        let texts = markers.joined(separator: "\0")
+        let found = paths.reduce(0) { $0 | cfiles_find(copy + $1, texts, Int32(markers.count)) }
+        return Set(markers.indices.filter { found >> $0 & 1 == 1 }.map { markers[$0] })
     }
 
     /// Whether a file that an earlier image has seen synced is gone, or shorter.

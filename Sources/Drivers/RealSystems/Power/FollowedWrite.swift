@@ -36,22 +36,29 @@ struct FollowedWrite {
     private(set) var unsynced: Set<Change> = []
     /// The files that were written to and not synced, at any member.
     private(set) var behind: Set<File> = []
-    /// The files with unsynced changes of any age, at the members that ask for no sync.
+    /// Those of them at the members that ask for no sync.
     private(set) var abandoned: Set<File> = []
+    /// For the marker of each write that was just answered, the members whose images have it.
+    let holders: [Set<Int>]
 
     /// - Parameter waiting: the members that wait for a sync.
-    init(kind: Int, rotation: Int?, _ changesByMember: [Int: FolderImage.Changes], waiting: [Int] = []) {
+    init(
+        kind: Int, rotation: Int?, _ changesByMember: [Int: FolderImage.Changes], waiting: [Int] = [],
+        markers: [String] = []
+    ) {
         self.kind = kind
         self.rotation = rotation
+        holders = markers.map { marker in Set(changesByMember.filter { $0.value.markers.contains(marker) }.keys) }
         growth = changesByMember.values.map(\.growth).max() ?? 0
         for (member, changes) in changesByMember {
             synced.formUnion(changes.synced.map { File($0, of: member) })
             for (path, generation) in changes.unsynced {
                 let change = Change(member: member, path: path, generation: generation)
                 unsynced.insert(change)
-                if changes.left.contains(path) { behind.insert(change.file) }
+                guard changes.left.contains(path) else { continue }
+                behind.insert(change.file)
                 if !waiting.contains(member) { abandoned.insert(change.file) }
-                if !changes.synced.isEmpty, changes.left.contains(path) { left.insert(change) }
+                if !changes.synced.isEmpty { left.insert(change) }
             }
         }
         // A member between two syncs of a file that a majority has finished is only behind, and lacks the write.

@@ -22,6 +22,8 @@ enum SyncDoubt: Hashable {
 
 /// What the losses of power of all members have shown in one trial.
 struct SyncEvidence {
+    private static let example = "'30s power-off all for 1s'"
+
     private(set) var losses = 0
     private(set) var writes = 0
     /// Whether a loss has come right after an answer, and after enough writes of each kind.
@@ -31,13 +33,18 @@ struct SyncEvidence {
     /// The kind of a write that has ended a trail because nothing was synced for it.
     private(set) var unsyncedKind: String?
     private(set) var lateFile: String?
-    private var abandonedLog: FollowedWrite.File?
+    private(set) var areBatchesTested = false
+    private(set) var hasMissedMarker = false
+    /// See ``BatchSeries/objection``.
+    private var objection: String?
     private var areWritesRead = true
 
     mutating func add(_ trail: WriteTrail) {
         losses += 1
         lateFile = lateFile ?? trail.lateFile
-        abandonedLog = abandonedLog ?? trail.abandonedLog
+        objection = objection ?? trail.batches.objection
+        areBatchesTested = trail.areBatchesTested
+        if trail.batches.hasMissedMarker { hasMissedMarker = true }
         areWritesRead = trail.writes.areRead
         writes += trail.count
         if trail.isComplete { isComplete = true }
@@ -55,10 +62,7 @@ struct SyncEvidence {
         }
         // A later write may have hidden its loss.
         if let unsyncedKind { return "\(unsyncedKind) was answered without a sync, though no read has shown a loss" }
-        if let log = abandonedLog {
-            return "node \(log.member) syncs \(Printable.line(log.name)) for single writes, but not for each batch; "
-                + "the other nodes may have hidden a loss"
-        }
+        if let objection { return "\(objection); the other nodes may have hidden a loss" }
         if let lateFile, !isComplete {
             return
                 "the loss of power tested only a late sync of $DATA\(Printable.line(lateFile)); add another 'power-off all'"
@@ -66,9 +70,13 @@ struct SyncEvidence {
         guard isComplete else {
             return "too few writes were answered just before all nodes lost power, so their syncs weren't tested"
         }
-        guard let first = untested.map(\.description).min() else { return nil }
+        guard let first = untested.map(\.description).min() else {
+            return areBatchesTested
+                ? nil
+                : "the loss of power tested a single write; to test a batch, add another fault like \(Self.example)"
+        }
         let more = neededLosses == 1 ? "another fault" : "\(neededLosses) more faults"
-        return "\(first); to test whether that loses data, add \(more) like '30s power-off all for 1s'"
+        return "\(first); to test whether that loses data, add \(more) like \(Self.example)"
     }
 
     /// One loss tests all files that a kind of write leaves unsynced.
@@ -76,6 +84,6 @@ struct SyncEvidence {
         let kinds = untested.map { doubt -> String? in
             if case .unsynced(let kind, _) = doubt { kind } else { nil }
         }
-        return Set(kinds).count
+        return Set(kinds).count + (areBatchesTested ? 0 : 1)
     }
 }

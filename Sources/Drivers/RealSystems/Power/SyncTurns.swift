@@ -39,5 +39,8 @@ struct SyncTurns {
         order = order.filter { $0 != member } + [member]
     }
 
+    /// More answers of a batch may follow without a sync.
+    mutating func noteAnswer(at now: UInt64) { latest = now }
+
     func isIdle(at now: UInt64) -> Bool { now > latest + 10 * stepNanoseconds }
 }

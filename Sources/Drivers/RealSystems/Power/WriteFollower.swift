@@ -44,11 +44,11 @@ struct WriteFollower {
         while savedWrites < 3, var write = try followOne(in: trail) {
             let timeShare = Double(MonotonicClock.now() - start) / Double(9 * power.stepNanoseconds)
             if trail.goesOn(after: write, timeShare: timeShare) {
-                guard trail.wantsOverlap else { continue }
-                let overlapStart = MonotonicClock.now()
-                let last = try followOverlap(in: &trail)
+                guard let (width, rotation) = trail.nextBatch else { continue }
+                let batchStart = MonotonicClock.now()
+                let last = try followBatch(width: width, rotation: rotation, in: &trail)
                 // A batch must not take the time of many single writes.
-                start += min((MonotonicClock.now() - overlapStart) / 2, 2 * power.stepNanoseconds)
+                start += min(3 * (MonotonicClock.now() - batchStart) / 4, 4 * power.stepNanoseconds)
                 guard let last else { continue }
                 write = last
             }
@@ -87,64 +87,76 @@ struct WriteFollower {
             let kind = load.write(.alone)
             let rotation = trail.rotation(for: kind)
             var turns = turns(from: rotation ?? 0)
-            switch try passSyncs(in: &turns, patience) {
-            case nil, .impossible: return nil
-            case .underWay where power.blocksWrite(among: struck): return nil
-            case .underWay, .partlyWritten, .prepared: continue
-            case .written:
-                answerTimes.append(MonotonicClock.now() - turns.latest)
-                answeredAt = SyncLedger.now
-                let changes = changes(since: marks)
-                if let path = changes.values.compactMap(\.keptFile).min() { unheldFiles.append(path) }
-                return write(kind: kind, rotation: rotation, changes)
-            }
+            guard let progress = try passSyncs(in: &turns, patience), !progress.isImpossible else { return nil }
+            if progress.open > 0, power.blocksWrite(among: struck) { return nil }
+            guard progress.answers > 0 else { continue }
+            answerTimes.append(MonotonicClock.now() - turns.latest)
+            answeredAt = SyncLedger.now
+            let changes = changes(since: marks)
+            if let path = changes.values.compactMap(\.keptFile).min() { unheldFiles.append(path) }
+            return write(kind: kind, rotation: rotation, changes, seeking: progress.markers)
         }
         return nil
     }
 
     /// Returns the state of the disks if the trail ends with these writes.
-    private mutating func followOverlap(in trail: inout WriteTrail) throws -> FollowedWrite? {
-        let rotation = trail.overlaps % struck.count
-        guard let marks = try beginOverlap(width: trail.overlapWidth) else { return nil }
+    private mutating func followBatch(width: Int, rotation: Int, in trail: inout WriteTrail) throws -> FollowedWrite? {
+        try letCatchUp()
+        let earlier = markFolders()
+        guard let marks = try beginBatch(width: width) else {
+            guard load.writeProgress?.answers == 1 else { return nil }
+            // No sync has passed, so the leading write is the one to test.
+            answeredAt = SyncLedger.now
+            let leading = write(kind: 0, rotation: rotation, changes(since: earlier))
+            return trail.goesOn(after: leading, timeShare: 0) ? nil : leading
+        }
         var turns = turns(from: rotation)
         // A member may confirm a whole batch when it has synced only a part.
-        if trail.overlapWidth > 2 { turns.syncsPerTurn = 1 }
-        let step = try passSyncs(in: &turns, patience(steps: 30))
-        guard step == .written || step == .partlyWritten else { return nil }
-        answeredAt = SyncLedger.now
-        let first = write(kind: 0, rotation: rotation, changes(since: marks))
-        guard trail.goesOn(afterOverlap: first) else { return first }
+        if width > 1 { turns.syncsPerTurn = 1 }
+        let patience = patience(steps: 30)
+        var seen = 0
+        while let progress = try passSyncs(in: &turns, beyond: seen, patience), progress.answers > 0 {
+            guard progress.answers > seen else {
+                return try endBatch(since: marks, rotation: rotation, progress, in: &trail)
+            }
+            answeredAt = SyncLedger.now
+            turns.noteAnswer(at: MonotonicClock.now())
+            let markers = trail.batches.followsMarkers ? Array(progress.markers.dropFirst(seen)) : []
+            let disks = write(kind: 0, rotation: rotation, changes(since: marks), seeking: markers)
+            guard trail.goesOn(inBatch: disks, progress, isFirst: seen == 0) else { return disks }
+            seen = progress.answers
+        }
+        return nil
+    }
 
-        let end = try passSyncs(in: &turns, during: .partlyWritten, patience(steps: 15))
-        answeredAt = SyncLedger.now
+    private func endBatch(since marks: Marks, rotation: Int, _ progress: BlackoutProgress, in trail: inout WriteTrail)
+        throws -> FollowedWrite?
+    {
         // A member may be about to write the rest, or to sync if the answers didn't need it.
         Pause.milliseconds(3)
         let grace = patience(steps: struck.count > 1 ? 2 : 0)
         var last = write(kind: 0, rotation: rotation, changes(since: marks))
-        while !trail.abandonedLogs(of: last).isEmpty, !grace.isOver {
+        while !trail.batches.singles.abandonedLogs(of: last).isEmpty, !grace.isOver {
             Pause.milliseconds(5)
             last = write(kind: 0, rotation: rotation, changes(since: marks))
         }
-        guard trail.goesOn(afterBatch: last, isAnswered: end == .written) else { return last }
+        guard trail.goesOn(afterBatch: last, progress) else { return last }
         try letCatchUp(rounds: trail.writes.widest)
         return nil
     }
 
     /// Sends writes during the sync of another one. A wrong group commit takes that sync for all.
     ///
-    /// - Returns: the folders before them, or before the first if it has ended without a sync; nil if no sync comes.
-    private func beginOverlap(width: Int) throws -> Marks? {
-        try letCatchUp()
-        var marks = markFolders()
+    /// - Returns: the folders before them; nil if the leading write doesn't wait for a sync.
+    private func beginBatch(width: Int) throws -> Marks? {
         _ = load.write(.leading)
         let moment = power.stepNanoseconds / 5 + 2 * (usualAnswerTime ?? 0)
         wait(upTo: 10 * power.stepNanoseconds) { !power.waitingMembers(among: struck).isEmpty }
         wait(upTo: moment) { power.waitingMembers(among: struck) == struck }
-        guard load.step == .underWay else { return marks }
         let waiting = power.waitingMembers(among: struck)
-        guard !waiting.isEmpty else { return nil }
+        guard !waiting.isEmpty, load.writeProgress?.awaitsFirstAnswer == true else { return nil }
         for member in waiting { try cluster.imageSyncs(of: member, power) }
-        marks = markFolders()
+        let marks = markFolders()
         _ = load.write(.overlapping(count: width))
         wait(upTo: 3 * moment) { hasWritten(since: marks) }
         wait(upTo: moment / 2)
@@ -174,7 +186,7 @@ struct WriteFollower {
     /// The wait also ends with the latest write.
     private func wait(upTo nanoseconds: UInt64, until isDone: () -> Bool = { false }) {
         let patience = Patience(nanoseconds: nanoseconds, isCancelled: cluster.isCancelled)
-        while !patience.isOver, !isDone(), load.step == .underWay { Pause.milliseconds(1) }
+        while !patience.isOver, !isDone(), load.writeProgress?.awaitsFirstAnswer == true { Pause.milliseconds(1) }
     }
 
     /// The members' work on earlier writes must not count for the next one.
@@ -200,24 +212,31 @@ struct WriteFollower {
         return changes
     }
 
-    private func write(kind: Int, rotation: Int?, _ changes: [Int: FolderImage.Changes]) -> FollowedWrite {
-        FollowedWrite(kind: kind, rotation: rotation, changes, waiting: power.waitingMembers(among: struck))
+    private func write(kind: Int, rotation: Int?, _ changes: [Int: FolderImage.Changes], seeking markers: [String] = [])
+        -> FollowedWrite
+    {
+        let waiting = power.waitingMembers(among: struck)
+        var searched = changes
+        for (member, own) in changes {
+            searched[member]?.markers = power.image(of: member)?.find(markers, in: own.synced) ?? []
+        }
+        return FollowedWrite(kind: kind, rotation: rotation, searched, waiting: waiting, markers: markers)
     }
 
-    /// Returns the write's state when it has ended, or when nothing has happened for long, as at a paused member.
-    private func passSyncs(in turns: inout SyncTurns, during open: BlackoutStep = .underWay, _ patience: Patience)
-        throws -> BlackoutStep?
+    /// Returns at a further answer, when all writes have ended, or when nothing has happened for long, as at a paused member.
+    private func passSyncs(in turns: inout SyncTurns, beyond answers: Int = 0, _ patience: Patience) throws
+        -> BlackoutProgress?
     {
         while !patience.isOver, !turns.isIdle(at: MonotonicClock.now()) {
             Pause.milliseconds(1)
             // In this order, a sync that follows the answer isn't passed.
             let waiting = power.waitingMembers(among: turns.order)
-            let step = load.step
-            guard step == open else { return step }
+            guard let progress = load.writeProgress else { return nil }
+            guard progress.open > 0, progress.answers == answers else { return progress }
             guard let member = turns.next(among: waiting, at: MonotonicClock.now()) else { continue }
             try pass(member)
             turns.notePass(of: member, at: MonotonicClock.now())
         }
-        return open
+        return load.writeProgress
     }
 }

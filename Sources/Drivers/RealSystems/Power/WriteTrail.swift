@@ -4,6 +4,8 @@ import LoadGeneration
 ///
 /// The next sync would make up for a write that wasn't durable, so only the last write is really tested. The trail first
 /// surveys each kind of write with each order of the members. Then it aims: it ends at a write that looks least durable.
+///
+/// Batches go out in between. If the disks don't show which of their writes they have, the trail ends within one.
 struct WriteTrail {
     private struct Step {
         let write: FollowedWrite
@@ -20,12 +22,14 @@ struct WriteTrail {
         let backing: Int
         /// The files in which it has left changes, of those that are synced at other times.
         let leftFiles: Int
-        /// Higher the less it has added to its files, if that is unusually little. The rest may be in a buffer.
+        /// Higher the less it has added to its files, if that is unusually little or lacks its marker. The rest may be in
+        /// a buffer.
         let smallness: Int
 
+        var signs: (Int, Int, Int) { (doubts, leftFiles, smallness) }
+
         func isClose(to other: Rank, within syncs: Int) -> Bool {
-            (doubts, leftFiles, smallness) == (other.doubts, other.leftFiles, other.smallness)
-                && backing <= other.backing + syncs
+            signs == other.signs && backing <= other.backing + syncs
         }
 
         static func < (first: Rank, second: Rank) -> Bool {
@@ -48,13 +52,12 @@ struct WriteTrail {
     private var aimed = 0
     private var target: FollowedWrite?
     private var hasEnded = false
-    /// How often writes have overlapped, and the number of single writes at the latest time.
-    private(set) var overlaps = 0
-    private var countAtOverlap = 0
-    /// The overlap whose batch first seemed to leave a log unsynced. A few more show whether that was chance.
-    private var suspectedOverlap: Int?
-    /// A log that batches leave unsynced at one of several members. The others may hide its loss.
-    private(set) var abandonedLog: FollowedWrite.File?
+    private(set) var batches: BatchSeries
+    /// The number of single writes before the latest batch.
+    private var countAtBatch = 0
+    /// Whether the next batch is to end it in place of the latest write.
+    private var wantsLastBatch = false
+    private var hasEndedInBatch = false
     /// See ``Withholding/lateFile``; nil unless that has cut the trail short.
     var lateFile: String?
 
@@ -62,6 +65,7 @@ struct WriteTrail {
         self.writes = writes
         self.members = members
         self.earlier = earlier
+        batches = BatchSeries(writes, members: members, seeksMarkers: !earlier.hasMissedMarker)
         favouredKind = (Int(seed % UInt64(writes.kinds.count)) + earlier.losses) % writes.kinds.count
     }
 
@@ -80,84 +84,48 @@ struct WriteTrail {
     /// - Parameter timeShare: how much of the usual time for all writes has passed.
     mutating func goesOn(after write: FollowedWrite, timeShare: Double) -> Bool {
         append(write)
+        batches.singles.writes.append(write)
         let isForced = write.synced.isEmpty || count >= writes.most || timeShare >= Self.longest
-        hasEnded = isForced || (isSurveyed && overlaps >= neededOverlaps && endsByChoice(timeShare: timeShare))
+        let isChosen = !isForced && isSurveyed && batches.isFinished && endsByChoice(timeShare: timeShare)
+        wantsLastBatch = isChosen && !areBatchesTested && isLatestOrdinary
+        hasEnded = isForced || (isChosen && !wantsLastBatch)
         return !hasEnded
     }
 
-    /// Whether the next writes should overlap. They do so after the survey, with each order, and then now and again.
-    var wantsOverlap: Bool {
-        writes.widest > 0 && isSurveyed && (overlaps < neededOverlaps || (aimed == 0 && count >= countAtOverlap + 32))
+    /// The batch that should go out now. They follow the survey, and then come now and again.
+    var nextBatch: (width: Int, rotation: Int)? {
+        if wantsLastBatch { return (writes.widest, steps.last?.write.rotation ?? 0) }
+        guard writes.widest > 0, isSurveyed else { return nil }
+        guard !batches.isFinished || (aimed == 0 && count >= countAtBatch + 32) else { return nil }
+        return (batches.width, batches.count % members)
     }
 
-    private var neededOverlaps: Int {
-        writes.widest == 0 ? 0 : max(surveyTurns, suspectedOverlap.map { $0 + 4 } ?? 0)
-    }
-
-    /// How many writes should go out during the next one's sync. Some bugs need a batch as large as the load's.
-    /// That comes first, since any overlap may end the trail.
-    var overlapWidth: Int {
-        guard overlaps != 1 else { return 1 }
-        let isWide = overlaps < (suspectedOverlap == nil ? min(3, surveyTurns) : neededOverlaps)
-        return isWide ? writes.widest : 2
-    }
-
-    /// Takes the first answer to the writes during another one's sync. It ends the trail if it has less than each single write.
-    mutating func goesOn(afterOverlap write: FollowedWrite) -> Bool {
-        overlaps += 1
-        countAtOverlap = count
-        hasEnded =
-            !neededFiles.isSubset(of: write.synced) || steps.allSatisfy { write.syncedMembers < $0.write.syncedMembers }
-        if hasEnded { append(write) }
+    /// Takes the disks at new answers to a batch.
+    mutating func goesOn(inBatch write: FollowedWrite, _ progress: BlackoutProgress, isFirst: Bool) -> Bool {
+        // By then a member that syncs a batch in parts has had its chance to confirm too much.
+        let isHalfAnswered = progress.answers >= max(progress.open, writes.fewestAnswers)
+        if batches.ends(at: write, areFirst: isFirst) || (wantsLastBatch && isHalfAnswered) { end(inBatch: write) }
         return !hasEnded
     }
 
-    /// Takes the last answer to those writes. It ends the trail if they have left a log unsynced.
-    ///
-    /// - Parameter isAnswered: false if some are still under way.
-    mutating func goesOn(afterBatch write: FollowedWrite, isAnswered: Bool = true) -> Bool {
-        let abandoned = abandonedLogs(of: write)
-        if abandoned.isEmpty {
-            hasEnded = isAnswered && suspectedOverlap == nil && hasTooFewCopies(write)
-        } else if members == 1 {
-            hasEnded = true
-        } else {
-            hasEnded = suspectedOverlap != nil || 2 * Set(abandoned.map(\.member)).count > members
-            suspectedOverlap = overlaps
-            if hasEnded { abandonedLog = abandoned.min { ($0.member, $0.name) < ($1.member, $1.name) } }
-        }
-        if hasEnded { append(write) }
+    /// Takes the disks when no more answers to a batch come.
+    mutating func goesOn(afterBatch write: FollowedWrite, _ progress: BlackoutProgress) -> Bool {
+        countAtBatch = count
+        if batches.ends(after: write, progress) { end(inBatch: write) }
         return !hasEnded
     }
 
-    /// Whether fewer members have synced all of a batch than any single write.
-    private func hasTooFewCopies(_ batch: FollowedWrite) -> Bool {
-        let logs = batch.behind.filter { file in
-            isCleanLog(file) && steps.allSatisfy { $0.write.synced.contains { $0.name == file.name } }
-        }
-        let finished = Set(batch.synced.map(\.member)).subtracting(logs.map(\.member))
-        return !logs.isEmpty && steps.allSatisfy { finished.count < $0.write.syncedMembers }
-    }
-
-    /// The logs that a batch has changed, and whose members ask for no sync.
-    func abandonedLogs(of write: FollowedWrite) -> Set<FollowedWrite.File> {
-        write.behind.intersection(write.abandoned).filter(isCleanLog)
-    }
-
-    /// Whether single writes sync a file when they change it.
-    private func isCleanLog(_ file: FollowedWrite.File) -> Bool {
-        let synced = steps.count { $0.write.synced.contains(file) }
-        // The load may have left older changes, which say nothing about single writes.
-        let abandoned = steps.count { $0.write.abandoned.contains(file) && $0.write.behind.contains(file) }
-        return synced > 2 * abandoned && !steps.contains { $0.left.contains(file.name) }
-    }
-
-    private var neededFiles: Set<FollowedWrite.File> {
-        steps.reduce(steps[0].write.synced) { $0.intersection($1.write.synced) }
+    private mutating func end(inBatch write: FollowedWrite) {
+        append(write)
+        hasEnded = true
+        hasEndedInBatch = true
     }
 
     /// Takes the end back, because something else has made the last write durable.
-    mutating func reopen() { hasEnded = false }
+    mutating func reopen() {
+        hasEnded = false
+        hasEndedInBatch = false
+    }
 
     private mutating func append(_ write: FollowedWrite) {
         var exposed: Set<SyncDoubt> = 2 * write.syncedMembers <= members ? [.minority] : []
@@ -200,6 +168,21 @@ struct WriteTrail {
         return !waits && (best == count - 1 || isAlike)
     }
 
+    /// Whether most writes of a batch's kind, with the same order of members, look as bad as the latest write.
+    private var isLatestOrdinary: Bool {
+        let open = openDoubts
+        if earlier.isComplete, open.isEmpty { return true }
+        let ranks = ranks(testing: open)
+        let latest = steps[count - 1].write
+        let peers = steps.indices.filter { steps[$0].write.kind == 0 && steps[$0].write.rotation == latest.rotation }
+        let alike = peers.count { place in
+            let synced = steps[place].write.synced
+            return ranks[place].signs >= ranks[count - 1].signs && synced.count <= latest.synced.count
+                && Set(synced.map(\.member)).isSubset(of: latest.synced.map(\.member))
+        }
+        return 3 * alike >= 2 * peers.count
+    }
+
     private func best(of ranks: ArraySlice<Rank>) -> Int {
         let highest = ranks.max()
         let places = ranks.indices.filter { ranks[$0] == highest }
@@ -212,12 +195,14 @@ struct WriteTrail {
         let syncedNames = Set(syncs.keys.map(\.name))
         // A sound kind may be small too, and must not end every trail.
         let usualGrowth = earlier.losses == 0 ? steps.reduce(0) { $0 + $1.write.growth } / count : 0
+        let expectsMarkers = earlier.losses == 0 && steps.contains { $0.write.holders.contains { !$0.isEmpty } }
         return steps.map { step in
-            Rank(
+            let smallness = 2 * step.write.growth < usualGrowth ? step.write.growth.leadingZeroBitCount : 0
+            return Rank(
                 doubts: open.count { tests($0, after: step) },
                 backing: step.write.synced.reduce(0) { $0 + syncs[$1, default: 0] },
                 leftFiles: step.left.count(where: syncedNames.contains),
-                smallness: 2 * step.write.growth < usualGrowth ? step.write.growth.leadingZeroBitCount : 0)
+                smallness: expectsMarkers && step.write.holders.contains([]) ? .max : smallness)
         }
     }
 
@@ -236,9 +221,12 @@ struct WriteTrail {
         ofKind.count { $0.write.rotation != nil } >= surveyTurns
     }
 
-    var isComplete: Bool {
-        let leastOverlaps = suspectedOverlap == nil ? min(1, neededOverlaps) : neededOverlaps
-        return hasEnded && isSurveyed && overlaps >= leastOverlaps
+    var isComplete: Bool { hasEnded && isSurveyed && (hasEndedInBatch || batches.isSufficient) }
+
+    /// Whether this loss or an earlier one would show a write that was answered before its part of a batch was synced.
+    var areBatchesTested: Bool {
+        writes.widest == 0 || earlier.areBatchesTested || hasEndedInBatch
+            || (batches.followsMarkers && batches.count > 0)
     }
 
     var unsyncedKind: String? { steps.last.flatMap { $0.write.synced.isEmpty ? writes.kinds[$0.write.kind] : nil } }

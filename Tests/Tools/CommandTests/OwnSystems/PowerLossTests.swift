@@ -12,13 +12,29 @@ struct PowerLossTests {
         )
     }
 
-    private func lockServer(_ way: String) -> String {
+    private func storeWithDeletes(_ way: String) -> String {
+        """
+        service: key-value
+        promise: linearizable
+        options: {way: \(way)}
+        nodes: 1
+        start: \(OwnSystem.python("durable.py"))
+        client:
+          http:
+            get: {path: /$KEY, missing: 404}
+            put: {method: PUT, path: /$KEY, body: $VALUE}
+            delete: {method: PUT, path: /$KEY, body: deleted}
+
+        """
+    }
+
+    private func lockServer(_ way: String, program: String = "durable.py") -> String {
         """
         service: lock
         promise: exclusive
         options: {way: \(way)}
         nodes: 1
-        start: \(OwnSystem.python("durable.py"))
+        start: \(OwnSystem.python(program))
         client:
           http:
             acquire: {method: PUT, path: /locks/$LOCK, body: $OWNER $LEASE_MS, busy: 409}
@@ -58,6 +74,19 @@ struct PowerLossTests {
             OwnSystem.smallStore("durable.py", way: way, nodes: 1),
             "--think 50ms --warm-up 0s --timeout 20s --key-count 4 --fault 'served+200ms power-off all for 10ms'")
         #expect(run.result.status == (way == "group" ? 0 : 4), "\(run.result.testDescription)")
+    }
+
+    @Test(
+        "each write of a batch must be durable at its answer, whether or not the log shows it",
+        arguments: Tier.sample(1, of: ["sound", "eager", "buffered", "split"].flatMap { [$0, $0 + "-encoded"] }),
+        Tier.sample(1, of: ["store", "lock"]))
+    func partOfBatch(way: String, service: String) async throws {
+        let run = try await OwnSystem.run(
+            service == "lock"
+                ? lockServer(way, program: "batches.py") : OwnSystem.smallStore("batches.py", way: way, nodes: 1),
+            "--think 50ms --warm-up 0s --timeout 20s --fault 'served+200ms power-off all for 10ms' "
+                + (service == "lock" ? "--lease 20s" : "--key-count 4"))
+        #expect(run.result.status == (way.hasPrefix("sound") ? 0 : 4), "\(run.result.testDescription)")
     }
 
     @Test(
@@ -132,21 +161,9 @@ struct PowerLossTests {
 
     @Test("deletes are tested though the load has none", arguments: Tier.sample(1, of: ["lazy-deletes", "fsync"]))
     func deletes(way: String) async throws {
-        let file = """
-            service: key-value
-            promise: linearizable
-            options: {way: \(way)}
-            nodes: 1
-            start: \(OwnSystem.python("durable.py"))
-            client:
-              http:
-                get: {path: /$KEY, missing: 404}
-                put: {method: PUT, path: /$KEY, body: $VALUE}
-                delete: {method: PUT, path: /$KEY, body: deleted}
-
-            """
         let run = try await OwnSystem.run(
-            file, "--clients 2 --think 5ms --warm-up 0s --duration 4s --fault '200ms power-off all for 100ms'")
+            storeWithDeletes(way),
+            "--clients 2 --think 5ms --warm-up 0s --duration 4s --fault '200ms power-off all for 100ms'")
         #expect(run.result.status == (way == "fsync" ? 0 : 4), "\(run.result.testDescription)")
     }
 
@@ -171,6 +188,17 @@ struct PowerLossTests {
             let result = try await Command.run(words, in: folder)
             #expect(result.status == 0, "\(result.testDescription)")
             #expect(result.output.contains("hotspot"))
+        }
+    }
+
+    @Test("a user's store gets its deletes also beside a built-in system")
+    func deletesInComparison() async throws {
+        try await TemporaryFolder.with { folder in
+            try storeWithDeletes("fsync").write(
+                to: folder.appending(path: "mine.yaml"), atomically: true, encoding: .utf8)
+            let words = ["run", "mine.yaml", "raft", "--fault", "1s power-off all", "--dry-run", "--format", "json"]
+            let result = try await Command.run(words, in: folder)
+            #expect(result.output.contains(/"extraWrites"\W+delete/), "\(result.testDescription)")
         }
     }
 

@@ -1,0 +1,69 @@
+import LoadGeneration
+import UserText
+
+/// Plans the batches of a ``WriteTrail``, and tells which answer should end it. A batch goes out during a write's sync.
+struct BatchSeries {
+    var singles = SingleWrites()
+    /// The batches that got enough answers.
+    private(set) var count = 0
+    /// The batch that first seemed to leave a log unsynced. A few more show whether that was chance.
+    private var suspect: Int?
+    /// What a batch has shown at some members, while the others may hide its loss.
+    private(set) var objection: String?
+    /// Whether it has ended at an answer whose marker was missing.
+    private(set) var hasMissedMarker = false
+    private let writes: BlackoutWrites
+    private let members: Int
+    /// False once a loss has tested a missing marker. A store may compress only its batches.
+    private let seeksMarkers: Bool
+
+    init(_ writes: BlackoutWrites, members: Int, seeksMarkers: Bool) {
+        self.writes = writes
+        self.members = members
+        self.seeksMarkers = seeksMarkers
+    }
+
+    /// Whether each answer of a batch is held against the disks' contents.
+    var followsMarkers: Bool { seeksMarkers && singles.fewestHolders > 0 }
+
+    /// Each member syncs first once.
+    var isFinished: Bool { writes.widest == 0 || count >= max(3, min(members, 9), suspect.map { $0 + 4 } ?? 0) }
+
+    /// Whether a trail that has run out of time has had enough of them.
+    var isSufficient: Bool { isFinished || (suspect == nil && count > 0) }
+
+    /// The writes of the next one. Some bugs need a batch as large as the load's. That comes first, since any batch may
+    /// end the trail.
+    var width: Int {
+        guard count != 1 else { return 1 }
+        return count < 3 || (suspect != nil && !isFinished) ? writes.widest : 2
+    }
+
+    /// Takes the disks at new answers. The trail ends if those have less than each single write.
+    mutating func ends(at answers: FollowedWrite, areFirst: Bool) -> Bool {
+        guard followsMarkers, singles.lacksMarker(answers) else { return areFirst && singles.lacksSyncs(answers) }
+        hasMissedMarker = true
+        let usual = singles.fewestHolders
+        if let copies = answers.holders.map(\.count).min(), (1..<usual).contains(copies) {
+            objection =
+                "single writes were on at least \(usual) disks when answered, but one in a batch was on \(copies)"
+        }
+        return true
+    }
+
+    /// Takes the disks after the last answer. The trail ends if the batch has left a log unsynced.
+    mutating func ends(after batch: FollowedWrite, _ progress: BlackoutProgress) -> Bool {
+        if progress.answers >= min(width, writes.fewestAnswers) { count += 1 }
+        let abandoned = singles.abandonedLogs(of: batch)
+        guard let log = abandoned.min(by: { ($0.member, $0.name) < ($1.member, $1.name) }) else {
+            return progress.open == 0 && suspect == nil && singles.hasTooFewCopies(batch)
+        }
+        guard members > 1 else { return true }
+        guard suspect != nil || 2 * Set(abandoned.map(\.member)).count > members else {
+            suspect = count
+            return false
+        }
+        objection = "node \(log.member) syncs \(Printable.line(log.name)) for single writes, but not for each batch"
+        return true
+    }
+}
