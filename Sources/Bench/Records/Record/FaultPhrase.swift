@@ -75,7 +75,7 @@ struct FaultPhrase {
         guard ["delay", "clog"].contains(verb), words.count == 3 else { return nil }
         let ends = words[1].split(separator: ">").map(String.init)
         let isGroup = words[1].contains(",") || ends.contains(where: [Self.all, Self.rest, Self.followers].contains)
-        return isGroup ? "write one fault for each link, as in '\(verb) 0>1 \(words[2])'" : nil
+        return isGroup || ends.count == 1 ? "write one fault for each link, as in '\(verb) 0>1 \(words[2])'" : nil
     }
 
     /// A system's own roles and crash points keep their spelling.
