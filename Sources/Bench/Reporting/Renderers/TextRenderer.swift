@@ -163,9 +163,14 @@ struct TextRenderer {
                 name + String(repeating: " ", count: left - name.count) + style.shown(Strip.text(points, width: width))
                     + "  " + largest[index])
         }
-        let marks = plot.rules.map { ($0.value, $0.text) } + plot.bands.map { ($0.range.lowerBound, $0.text) }
-        let told = marks.filter { !$0.1.isEmpty }.sorted { $0.0 < $1.0 }
-        for (value, words) in told.prefix(Self.mostMarks) {
+        // Short gaps must not take the places of the faults and of the longest outage.
+        let bands = plot.bands.filter { !$0.text.isEmpty }.sorted {
+            $0.range.upperBound - $0.range.lowerBound > $1.range.upperBound - $1.range.lowerBound
+        }
+        .map { ($0.range.lowerBound, $0.text) }
+        let rules = plot.rules.filter { !$0.text.isEmpty }.sorted { $0.value < $1.value }.map { ($0.value, $0.text) }
+        let told = Array(rules.prefix(Self.mostMarks - 1)) + bands + Array(rules.dropFirst(Self.mostMarks - 1))
+        for (value, words) in told.prefix(Self.mostMarks).sorted(by: { $0.0 < $1.0 }) {
             let place = left + min(width - 1, Int(plot.x.place(value) * Double(width)))
             let shown = style.shown(words)
             if place + 2 + shown.count <= style.width {
