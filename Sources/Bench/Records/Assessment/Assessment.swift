@@ -99,7 +99,7 @@ package enum Assessment {
     private static func noteLate(_ service: ServiceAfterFaults, in record: inout TrialRecord, after overtime: UInt64) {
         guard !service.hasFailedThroughout else {
             let advice = "try fewer --clients or a longer --timeout"
-            return record.validity.refuse(.errors, "operations kept failing, also before the first fault; \(advice)")
+            return record.validity.refuse(.errors, "\(TrialRecord.earlyFailures); \(advice)")
         }
         let late = "service came back only after the window"
         guard record.plan.followsEvents else {

@@ -86,7 +86,11 @@ struct Evidence {
             return nil
         }
         let service = ServiceAfterFaults(block, record)
-        if service?.unservedKinds.contains(kind) == true { return "no \(kind) succeeded after '\(last.fault)'" }
+        if service?.unservedKinds.contains(kind) == true {
+            let staysOff = record.plan.faults.last?.cutsPower == true
+            return "no \(kind) succeeded after '\(last.fault)'"
+                + (staysOff ? "; add 'for 1s' to that fault, so that power returns" : "")
+        }
         if service?.hasLastingFailures == true, record.partialOutage != nil {
             return "some operations kept failing after '\(last.fault)'"
         }
@@ -102,6 +106,7 @@ struct Evidence {
         where (held.isEmpty ? planned.threatensState : planned.needsStake) && !held.contains(number) {
             guard !held.isEmpty, wasDown(before: fault.afterNanoseconds) else {
                 return "no lock was held across '\(fault.fault)' and asked for afterwards"
+                    + (planned.cutsPower ? "; try a longer --lease" : "")
             }
         }
         return nil

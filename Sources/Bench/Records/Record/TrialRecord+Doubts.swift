@@ -16,6 +16,11 @@ extension TrialRecord {
     /// Whether some kind of operation didn't come back after the faults.
     package var endsWithoutService: Bool { !plan.faults.isEmpty && validity.has(.errors) }
 
+    static let earlyFailures = "operations kept failing, also before the first fault"
+
+    /// Whether ``endsWithoutService`` is the load's doing, and not a fault's.
+    package var failsBeforeFaults: Bool { validity.gravest.contains { $0.contains(Self.earlyFailures) } }
+
     /// The reasons for which reports put the trial's figures in doubt. Exit codes and columns follow ``validity``.
     package var doubts: [Validity.Reason] {
         // A broken invariant ends a simulated trial, which is its result.

@@ -81,7 +81,10 @@ enum Disruptions {
 
     private static func losses(of record: TrialRecord) -> String {
         let (failed, inDoubt) = (record.allOperations.errorCount, record.disruptions?.inDoubt ?? 0)
-        guard failed > 0 else { return "No operation failed." }
+        guard failed > 0 else {
+            return record.allOperations.servedShare < 1
+                ? "No operation that began in the window failed." : "No operation failed."
+        }
         let count = "\(HumanUnits.count(failed)) \(failed == 1 ? "operation" : "operations") failed"
         return count
             + (inDoubt == 0

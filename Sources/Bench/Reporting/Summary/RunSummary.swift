@@ -41,6 +41,10 @@ struct RunSummary {
             return Sentence(text: "\(subject) be proved correct, which is not a pass.", tone: .doubt)
         }
         let down = records.count { $0.endsWithoutService && $0.plan.search == nil }
+        if down > 0, records.count(where: \.failsBeforeFaults) == down {
+            return Sentence(
+                text: "\(part(down)) had failures even before the first fault. No answer was wrong.", tone: .doubt)
+        }
         if down > 0 {
             return Sentence(text: "\(part(down)) ended before service was back. No answer was wrong.", tone: .doubt)
         }

@@ -86,7 +86,7 @@ struct SingleRun {
         guard let kind = outages.max(by: { $0.nanoseconds < $1.nanoseconds })?.kind else {
             return nil
         }
-        return "In that time no '\(kind)' succeeded"
+        return "In that time no '\(kind)' operation succeeded"
             + (silence.isEmpty ? ", but some other operations did." : "." + silence)
     }
 
@@ -99,7 +99,8 @@ struct SingleRun {
             !inTable.contains { $0.title == figure.title }
         }
         let main =
-            row.records.contains(where: \.isHalved) ? "on the side of the rest, " : "on the side with most nodes, "
+            row.plan.nodes == 1 || row.records.contains(where: \.isHalved)
+            ? "on the side of the rest, " : "on the side with most nodes, "
         let clauses = figures.compactMap { figure in
             let side = figure.title == Figure.worstOutage.title && Figure.minorityOutage.isShown(for: [row]) ? main : ""
             let scope = figure.title == Figure.worstOutage.title && partialOutage != nil ? " for some operations" : ""
