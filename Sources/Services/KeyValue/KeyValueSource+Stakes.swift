@@ -7,7 +7,7 @@ extension KeyValueSource: WriteStakingSource {
     private static let firstSample = 2_000
 
     package static func stakedWrites(_ number: Int, options: WorkloadOptions, with extras: [ExtraWrite])
-        -> [StakedWrite]
+        -> [StakedWrite<KeyValueCommand>]
     {
         let place = options.keyCount + sparedKeys + number
         var kinds = options.mix.kinds
@@ -21,18 +21,20 @@ extension KeyValueSource: WriteStakingSource {
         let (key, counter, list) = (name(.register), name(.counter), name(.list))
         let values = (1...5).map { LoadValues(options, users: 0).sample($0 * firstSample + number) }
         let creation = KeyValueCommand.compareAndSet(key: key, expected: nil, value: values[3])
-        let writes: [(kind: String, needs: [String], key: Bytes, command: KeyValueCommand)] = [
-            ("a put of a new key", ["put"], key, .put(key: key, value: values[0])),
-            ("a put of an old key", ["put"], key, .put(key: key, value: values[1])),
-            ("a cas", ["cas"], key, .compareAndSet(key: key, expected: values[1], value: values[2])),
-            ("a delete", ["delete"], key, .delete(key: key)),
-            ("a cas of a new key", ["cas", "delete", "create"], key, creation),
-            ("an increment", ["increment"], counter, .increment(key: counter, by: 1)),
-            ("an append", ["append"], list, .append(key: list, value: values[4])),
+        let writes: [(kind: String, needs: [String], precursor: Int?, key: Bytes, command: KeyValueCommand)] = [
+            ("a put of a new key", ["put"], nil, key, .put(key: key, value: values[0])),
+            ("a put of an old key", ["put"], 0, key, .put(key: key, value: values[1])),
+            ("a cas", ["cas"], 1, key, .compareAndSet(key: key, expected: values[1], value: values[2])),
+            ("a delete", ["delete"], 0, key, .delete(key: key)),
+            ("a cas of a new key", ["cas", "delete", "create"], nil, key, creation),
+            ("an increment", ["increment"], nil, counter, .increment(key: counter, by: 1)),
+            ("an append", ["append"], nil, list, .append(key: list, value: values[4])),
         ]
         return writes.filter { $0.needs.allSatisfy(kinds.contains) }.map {
-            let marker = writtenValue(of: $0.command)?[0..<KeyValueNaming.identityBytes].text
-            return ($0.command, .get(key: $0.key), .delete(key: $0.key), "echo DEL \($0.key.text)", $0.kind, marker)
+            StakedWrite(
+                write: $0.command, read: .get(key: $0.key), removal: .delete(key: $0.key),
+                shellCommand: "echo DEL \($0.key.text)", kind: $0.kind,
+                marker: writtenValue(of: $0.command)?[0..<KeyValueNaming.identityBytes].text, precursor: $0.precursor)
         }
     }
 
@@ -47,10 +49,9 @@ extension KeyValueSource: WriteStakingSource {
 
 extension LeanSource: WriteStakingSource {
     package static func stakedWrites(_ number: Int, options: WorkloadOptions, with extras: [ExtraWrite])
-        -> [StakedWrite]
+        -> [StakedWrite<LeanCommand>]
     {
-        KeyValueSource.stakedWrites(number, options: options, with: extras).map {
-            (LeanCommand($0.write), LeanCommand($0.read), LeanCommand($0.removal), $0.shellCommand, $0.kind, $0.marker)
+        KeyValueSource.stakedWrites(number, options: options, with: extras).map { stake in stake.map { LeanCommand($0) }
         }
     }
 }

@@ -46,4 +46,27 @@ struct BatchSeriesTests {
         #expect(series.isSufficient == (answers == 5))
         #expect(series.width == (answers == 5 ? 1 : 32))
     }
+
+    @Test("one batch is a rival, which doesn't count among the others")
+    func rival() {
+        var writes = BlackoutWrites(kinds: ["a put"])
+        writes.hasRivals = true
+        var series = BatchSeries(writes, members: 1, seeksMarkers: true)
+        var roles: [BlackoutRole] = []
+        while !series.isFinished {
+            roles.append(series.takeRole())
+            _ = series.ends(after: write(foundOn: []), BlackoutProgress(open: 0, answers: 1))
+        }
+        #expect(roles == [.overlapping(count: 32), .rival, .overlapping(count: 1), .overlapping(count: 32)])
+    }
+
+    @Test(
+        "a file is background work only if its sync is under way, and other writes do without it",
+        arguments: [true, false], [true, false])
+    func background(isSyncing: Bool, isNeeded: Bool) {
+        let changes = FolderImage.Changes(synced: ["/log"], left: ["/db"], unsynced: ["/db": 1])
+        let write = FollowedWrite(kind: 0, rotation: 0, [0: changes], waiting: isSyncing ? [0] : [])
+        let other = FollowedWrite(kind: 0, rotation: 0, [0: .init(synced: isNeeded ? ["/log", "/db"] : ["/log"])])
+        #expect(SingleWrites(writes: [other, write]).suspectFiles(of: write).isEmpty == (isSyncing && !isNeeded))
+    }
 }

@@ -28,11 +28,12 @@ struct WriteTrailTests {
 
     private func lose(
         members: Int = 1, pace: Double = 0.02, seed: UInt64 = 0, after earlier: SyncEvidence = SyncEvidence(),
-        showsMarkers: Bool = true, overlap: [Int]? = nil,
+        showsMarkers: Bool = true, bufferedKinds: Set<Int> = [], overlap: [Int]? = nil,
         batch: ((Request, _ overlaps: Int) -> [Int: FolderImage.Changes])? = nil,
         _ store: (Request) -> [Int: FolderImage.Changes]
     ) -> (last: Request, evidence: SyncEvidence) {
         var trail = WriteTrail(Self.writes, members: members, after: earlier, seed: seed)
+        trail.bufferedKinds = bufferedKinds
         while true {
             let kind = trail.count % 3
             let rotation = trail.rotation(for: kind)
@@ -42,13 +43,12 @@ struct WriteTrailTests {
             for member in changes.keys where showsMarkers { changes[member]?.markers = ["a"] }
             let write = FollowedWrite(kind: kind, rotation: rotation, changes, markers: ["a"])
             if trail.goesOn(after: write, timeShare: Double(request.number) * pace) {
-                let second = overlap.map {
-                    FollowedWrite(kind: 0, rotation: 0, request.sync(on: $0))
-                }
-                guard trail.nextBatch != nil else { continue }
-                if trail.goesOn(inBatch: second ?? write, Self.answered, isFirst: true) {
-                    let last = batch.map { FollowedWrite(kind: 0, rotation: 0, $0(request, trail.batches.count + 1)) }
-                    if trail.goesOn(afterBatch: last ?? write, Self.answered) { continue }
+                guard trail.takeBatch() != nil else { continue }
+                let ofBatch = { FollowedWrite(kind: FollowedWrite.batchKind, rotation: 0, $0) }
+                let first = ofBatch(overlap.map { request.sync(on: $0) } ?? changes)
+                if trail.goesOn(inBatch: first, Self.answered, isFirst: true) {
+                    let last = ofBatch(batch?(request, trail.batches.count + 1) ?? changes)
+                    if trail.goesOn(afterBatch: last, Self.answered) { continue }
                 }
             }
             var evidence = earlier
@@ -85,7 +85,7 @@ struct WriteTrailTests {
         var trail = WriteTrail(BlackoutWrites(kinds: ["a write"]), members: 1, after: SyncEvidence(), seed: 0)
         let write = FollowedWrite(kind: 0, rotation: 0, [0: FolderImage.Changes(synced: ["/log"])])
         while trail.goesOn(after: write, timeShare: Double(trail.count)) {}
-        #expect(trail.nextBatch != nil && !trail.isComplete)
+        #expect(trail.batches.count == 0 && !trail.isComplete)
     }
 
     @Test("the writes of a single user need no overlap")
@@ -169,7 +169,6 @@ struct WriteTrailTests {
     @Test("sound stores and clusters pass with one loss", arguments: paces)
     func sound(pace: Double) {
         #expect(lose(pace: pace) { $0.sync(leaving: ["/trace"]) }.evidence.gap == nil)
-        #expect(lose(pace: pace) { $0.sync($0.kind == 0 ? ["/log", "/index"] : ["/log"]) }.evidence.gap == nil)
         #expect(lose(pace: pace) { $0.sync(leaving: $0.number == 2 ? ["/table"] : []) }.evidence.gap == nil)
         #expect(lose(pace: pace) { $0.sync(["/log-\($0.number / 3)"]) }.evidence.gap == nil)
         #expect(lose(members: 3, pace: pace) { $0.sync(on: $0.order.prefix(2)) }.evidence.gap == nil)
@@ -204,12 +203,12 @@ struct WriteTrailTests {
         #expect(lose { [0: FolderImage.Changes(synced: ["/log"], growth: $0.kind == kind ? 9 : 80)] }.last.kind == kind)
     }
 
-    @Test("it is of a kind whose value isn't in the synced log", arguments: 1..<3)
+    @Test("it is of a kind whose value reaches the log late", arguments: 1..<3)
     func unmarked(kind: Int) {
-        let loss = lose(showsMarkers: false) {
+        let loss = lose(showsMarkers: false, bufferedKinds: [kind]) {
             [0: FolderImage.Changes(synced: ["/log"], markers: $0.kind == kind ? [] : ["a"])]
         }
-        #expect(loss.last.kind == kind)
+        #expect(loss.last.kind == kind && !loss.evidence.areBatchesTested)
     }
 
     @Test("it is a rare one that leaves changes in the log", arguments: [4, 7, 10, 19])
@@ -221,7 +220,7 @@ struct WriteTrailTests {
     func severalLosses(pace: Double) {
         var evidence = SyncEvidence()
         var kinds: Set<Int> = []
-        for advice in ["add 2 more", "add another", nil] {
+        for advice in ["add 3 more", "add 2 more", "add another", nil] {
             let loss = lose(pace: pace, after: evidence) { $0.sync(leaving: ["/log"]) }
             evidence = loss.evidence
             kinds.insert(loss.last.kind)
@@ -260,20 +259,40 @@ struct WriteTrailTests {
         #expect(loss.evidence.gap?.hasPrefix("too few writes") == true)
     }
 
-    @Test("without markers, a sound store's loss comes within a batch", arguments: paces)
-    func lastBatch(pace: Double) {
+    @Test("a sound store's loss comes within a batch, with or without markers", arguments: paces, [true, false])
+    func lastBatch(pace: Double, showsMarkers: Bool) {
         let losses = [
-            lose(pace: pace, showsMarkers: false) { $0.sync(leaving: ["/trace"]) },
-            lose(members: 3, pace: pace, showsMarkers: false) { $0.sync(on: $0.order.prefix(2)) },
+            lose(pace: pace, showsMarkers: showsMarkers) { $0.sync(leaving: ["/trace"]) },
+            lose(members: 3, pace: pace, showsMarkers: showsMarkers) { $0.sync(on: $0.order.prefix(2)) },
         ]
         for loss in losses { #expect(loss.evidence.writes == loss.last.number + 1 && loss.evidence.gap == nil) }
     }
 
-    @Test("without markers, a suspect write and a batch each need a loss")
-    func suspectBeforeBatch() {
-        let store = { (request: Request) in request.sync(leaving: request.kind == 1 ? ["/log"] : []) }
-        let first = lose(showsMarkers: false, store)
+    @Test("a suspect write and a batch each need a loss", arguments: paces, [true, false])
+    func suspectBeforeBatch(pace: Double, skipsIndex: Bool) {
+        let store = { (request: Request) in
+            skipsIndex
+                ? request.sync(request.kind == 1 ? ["/log"] : ["/log", "/index"])
+                : request.sync(leaving: request.kind == 1 ? ["/log"] : [])
+        }
+        let first = lose(pace: pace, store)
         #expect(first.last.kind == 1 && first.evidence.gap?.contains("to test a batch") == true)
-        #expect(lose(after: first.evidence, showsMarkers: false, store).evidence.gap == nil)
+        #expect(lose(pace: pace, after: first.evidence, store).evidence.gap == nil)
+    }
+
+    @Test("no batch takes the place of a write that stands out", arguments: [2, 3, 7])
+    func standsOut(period: Int) {
+        let isRare = { (request: Request) in request.number % period == 0 }
+        #expect(!lose { $0.sync(leaving: isRare($0) ? ["/log"] : []) }.evidence.areBatchesTested)
+        #expect(!lose(members: 3) { $0.sync(on: isRare($0) ? [1, 2] : [0, 1, 2]) }.evidence.areBatchesTested)
+    }
+
+    @Test("it waits until each kind of write has reached each shard")
+    func shards() {
+        let loss = lose(members: 3, pace: 0.2) { request in
+            let isLateDelete = request.number == 36
+            return request.sync(isLateDelete ? [] : ["/log"], on: [request.kind == 2 ? 0 : request.number / 3 % 3])
+        }
+        #expect(loss.evidence.unsyncedKind == "a delete")
     }
 }

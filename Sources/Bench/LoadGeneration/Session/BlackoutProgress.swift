@@ -11,7 +11,7 @@ package struct BlackoutProgress: Sendable, Codable {
     /// How many are under way.
     package private(set) var open: Int
     package private(set) var answers = 0
-    /// For each answered write, a text that only it has sent to the servers. The users' own writes have none.
+    /// The markers of the answered writes that have one. Each is a text that only its write has sent to the servers.
     package private(set) var markers: [String] = []
     package private(set) var isImpossible = false
 

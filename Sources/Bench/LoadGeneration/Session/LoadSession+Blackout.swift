@@ -2,14 +2,16 @@ import Measurement
 import ProtocolKit
 import Records
 
-/// Whether a write of a ``Blackout`` goes out alone, or overlaps others. Those are of the first kind.
-package enum BlackoutRole: Sendable, Codable {
+/// Whether a write of a ``Blackout`` goes out alone, or overlaps others.
+package enum BlackoutRole: Sendable, Codable, Equatable {
     case alone
     case leading
     /// Several that go out together, each from another client.
     case overlapping(count: Int)
+    /// One that overlaps the leading write, and has its key.
+    case rival
 
-    var count: Int { if case .overlapping(let count) = self { count } else { 1 } }
+    package var count: Int { if case .overlapping(let count) = self { count } else { 1 } }
 }
 
 /// The writes that a ``Blackout`` can ask for.
@@ -21,6 +23,10 @@ package struct BlackoutWrites: Sendable, Codable {
     package var widest = 32
     /// The answers that a wide batch needs to count as tested.
     package var fewestAnswers = 1
+    /// Whether ``BlackoutRole/rival`` is possible.
+    package var hasRivals = false
+    /// Whether one may change several keys, and so be half done at several nodes.
+    package var spansKeys = false
     /// When the users' latest writes before it were sent and answered.
     package var earlier: [Range<UInt64>] = []
     /// False if they are the users' own, and the load has more than ``mostKeys``.
@@ -74,6 +80,7 @@ extension LoadSession {
         guard !load.recorder.kinds.contains(where: \.isFollowUp) else { return nil }
         var writes = BlackoutWrites(kinds: ["a write"])
         if plan.clients * plan.inFlight == 1 { writes.widest = 0 }
+        writes.spansKeys = true
         writes.areRead = service.readsWritesOfBlackout
         return writes
     }

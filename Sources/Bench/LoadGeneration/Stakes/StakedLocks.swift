@@ -84,8 +84,8 @@ final class StakedLocks: Stakes {
         switch role {
         case .alone: takeOrWithdraw(then: done)
         case .leading: take(by: clientOfBlackout, then: done)
-        case .overlapping(let count):
-            for client in plan.clients(beside: clientOfBlackout, count: count) { take(by: client, then: done) }
+        case .overlapping, .rival:
+            for client in plan.clients(beside: clientOfBlackout, count: role.count) { take(by: client, then: done) }
         }
         return 0
     }

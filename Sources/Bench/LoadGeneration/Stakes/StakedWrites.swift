@@ -7,9 +7,7 @@ import Records
 /// An eventually consistent store also gets a write through each node during a fault. Some replica misses it, and has
 /// to catch up. The load would hide a replica that doesn't, by overwriting its own keys.
 final class StakedWrites<Operation>: Stakes {
-    typealias Stake = (
-        write: Operation, read: Operation, removal: Operation, shellCommand: String, kind: String, marker: String?
-    )
+    typealias Stake = StakedWrite<Operation>
     /// Sends an operation with the client that a script's operation at this place has.
     typealias Send = (Operation, _ place: Int, _ then: @escaping (_ isAnswered: Bool) -> Void) -> Void
 
@@ -39,6 +37,7 @@ final class StakedWrites<Operation>: Stakes {
     /// The rest of each series that a ``Blackout`` has begun, the newest first: for this turn, and for the next.
     private var due: [ArraySlice<Stake>] = []
     private var later: [ArraySlice<Stake>] = []
+    private var batches = StakedBatches<Operation>()
     /// The failed writes of the present blackout.
     private var failures = 0
     /// The number of its latest write, unless that has been answered.
@@ -55,7 +54,9 @@ final class StakedWrites<Operation>: Stakes {
     private var isSettled = false
 
     /// Nil if the load has no such writes.
-    init?(of source: any WriteStakingSource.Type, _ plan: PlannedTrial, probes: Probes?, send: @escaping Send) {
+    init?<Source: WriteStakingSource>(
+        of source: Source.Type, _ plan: PlannedTrial, probes: Probes?, send: @escaping Send
+    ) {
         let extras = plan.extraWrites ?? []
         series = { source.stakedWrites($0, options: plan.workload, with: extras).compactMap { $0 as? Stake } }
         guard let first = series(0).first else { return nil }
@@ -78,6 +79,7 @@ final class StakedWrites<Operation>: Stakes {
         // A later write of the series would hide the loss of an earlier one.
         due = []
         later = []
+        batches = StakedBatches()
         failures = 0
         unanswered = nil
         // Faults that strike together share a write.
@@ -105,6 +107,7 @@ final class StakedWrites<Operation>: Stakes {
     /// Later blackouts get fewer writes, so that the series last for many.
     var blackoutWrites: BlackoutWrites? {
         var writes = BlackoutWrites(kinds: series(seriesCount).map { $0.kind })
+        writes.hasRivals = true
         let fewTurns = 16
         guard !writes.kinds.isEmpty, seriesOfBlackouts + 2 * fewTurns <= Self.mostOfBlackouts else { return nil }
         if 2 * seriesOfBlackouts > Self.mostOfBlackouts {
@@ -117,20 +120,32 @@ final class StakedWrites<Operation>: Stakes {
     func placeMore(_ role: BlackoutRole, then done: @escaping (BlackoutOutcome) -> Void) -> Int {
         switch role {
         case .alone: return advanceSeries(then: done)
-        case .leading: writeNewKey(by: failures, then: done)
+        case .leading: sendInBatch(batches.lead(seriesOfBatch()), by: failures, then: done)
+        case .rival: sendInBatch(batches.rival(), by: plan.clients(beside: failures, count: 1)[0], then: done)
         case .overlapping(let count):
-            for client in plan.clients(beside: failures, count: count) { writeNewKey(by: client, then: done) }
+            for client in plan.clients(beside: failures, count: count) {
+                sendInBatch(batches.next(by: client, drawing: seriesOfBatch), by: client, then: done)
+            }
         }
         return 0
     }
 
-    private func writeNewKey(by client: Int, then done: @escaping (BlackoutOutcome) -> Void) {
-        guard !isSettled, seriesOfBlackouts < Self.mostOfBlackouts, let next = nextSeries().first else {
-            return done(.impossible)
-        }
+    private func seriesOfBatch() -> [Stake] {
+        guard seriesOfBlackouts < Self.mostOfBlackouts else { return [] }
         seriesOfBlackouts += 1
-        placed.append(next)
-        send(next.write, client) { done($0 ? .written(marker: next.marker) : .prepared) }
+        return nextSeries()
+    }
+
+    private func sendInBatch(
+        _ write: StakedBatches<Operation>.Write?, by client: Int, then done: @escaping (BlackoutOutcome) -> Void
+    ) {
+        guard !isSettled, let write else { return done(.impossible) }
+        placed.append(write.stake)
+        send(write.stake.write, client) { [self] isAnswered in
+            guard isAnswered else { return done(.prepared) }
+            if let read = write.noteAnswer() { send(read, client) { _ in } }
+            done(.written(marker: write.isNewPut ? write.stake.marker : nil))
+        }
     }
 
     /// Each turn begins a series, and takes the older ones a step further. So the latest write of each kind is always

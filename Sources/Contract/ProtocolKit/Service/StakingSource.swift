@@ -1,17 +1,46 @@
 // A fault can break a promise only if something is at stake. A load's own holds are too short for that, and it soon
 // overwrites its own values. So a trial with faults also uses locks and keys that the load leaves alone.
 
+/// A write beside the load, the read of its key, and the deletion of that.
+package struct StakedWrite<Operation> {
+    package let write: Operation
+    package let read: Operation
+    package let removal: Operation
+    package let shellCommand: String
+    /// For people, as in "a cas".
+    package let kind: String
+    /// A part of the value that no other write has.
+    package let marker: String?
+    /// The place in its series of the one write that gives its key the state that it needs; nil if a new key will do.
+    package let precursor: Int?
+
+    package init(
+        write: Operation, read: Operation, removal: Operation, shellCommand: String, kind: String, marker: String?,
+        precursor: Int?
+    ) {
+        self.write = write
+        self.read = read
+        self.removal = removal
+        self.shellCommand = shellCommand
+        self.kind = kind
+        self.marker = marker
+        self.precursor = precursor
+    }
+
+    package func map<Other>(_ convert: (Operation) -> Other) -> StakedWrite<Other> {
+        StakedWrite<Other>(
+            write: convert(write), read: convert(read), removal: convert(removal), shellCommand: shellCommand,
+            kind: kind, marker: marker, precursor: precursor)
+    }
+}
+
 /// The source of a store's load that can name writes beside that load.
 package protocol WriteStakingSource: OperationSource {
-    /// A write beside the load, the read of its key, and the deletion of that. The kind is for people, as in "a cas".
-    /// The marker is a part of the value that no other write has.
-    typealias StakedWrite = (
-        write: Operation, read: Operation, removal: Operation, shellCommand: String, kind: String, marker: String?
-    )
-
     /// The write of a new key, and then a write of each other kind that the load has, to be sent one after the other.
     /// Each number has keys of its own. Empty if the load has no such writes.
-    static func stakedWrites(_ number: Int, options: WorkloadOptions, with extras: [ExtraWrite]) -> [StakedWrite]
+    static func stakedWrites(_ number: Int, options: WorkloadOptions, with extras: [ExtraWrite]) -> [StakedWrite<
+        Operation
+    >]
 }
 
 /// A kind of write that is staked although the load lacks it. A store may sync each kind in another way.

@@ -12,6 +12,9 @@ struct BatchSeries {
     private(set) var objection: String?
     /// Whether it has ended at an answer whose marker was missing.
     private(set) var hasMissedMarker = false
+    /// Whether a batch is still to be a ``BlackoutRole/rival``, and whether the latest is one.
+    private var wantsRival: Bool
+    private var isRival = false
     private let writes: BlackoutWrites
     private let members: Int
     /// False once a loss has tested a missing marker. A store may compress only its batches.
@@ -21,6 +24,7 @@ struct BatchSeries {
         self.writes = writes
         self.members = members
         self.seeksMarkers = seeksMarkers
+        wantsRival = writes.hasRivals
     }
 
     /// Whether each answer of a batch is held against the disks' contents.
@@ -39,6 +43,14 @@ struct BatchSeries {
         return count < 3 || (suspect != nil && !isFinished) ? writes.widest : 2
     }
 
+    /// A rival has one try, since a store may refuse it.
+    mutating func takeRole() -> BlackoutRole {
+        isRival = wantsRival && count > 0
+        guard isRival else { return .overlapping(count: width) }
+        wantsRival = false
+        return .rival
+    }
+
     /// Takes the disks at new answers. The trail ends if those have less than each single write.
     mutating func ends(at answers: FollowedWrite, areFirst: Bool) -> Bool {
         guard followsMarkers, singles.lacksMarker(answers) else { return areFirst && singles.lacksSyncs(answers) }
@@ -53,7 +65,7 @@ struct BatchSeries {
 
     /// Takes the disks after the last answer. The trail ends if the batch has left a log unsynced.
     mutating func ends(after batch: FollowedWrite, _ progress: BlackoutProgress) -> Bool {
-        if progress.answers >= min(width, writes.fewestAnswers) { count += 1 }
+        if !isRival, progress.answers >= min(width, writes.fewestAnswers) { count += 1 }
         let abandoned = singles.abandonedLogs(of: batch)
         guard let log = abandoned.min(by: { ($0.member, $0.name) < ($1.member, $1.name) }) else {
             return progress.open == 0 && suspect == nil && singles.hasTooFewCopies(batch)

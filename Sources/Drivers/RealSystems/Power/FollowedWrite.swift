@@ -24,7 +24,12 @@ struct FollowedWrite {
         var file: File { File(path, of: member) }
     }
 
+    /// Stands for the writes of a batch, which have all kinds.
+    static let batchKind = -1
+
     let kind: Int
+    /// By member, how often its syncs were passed before the answer.
+    var passes: [Int: Int] = [:]
     /// The position of the member that could sync first; nil if all could sync at once.
     let rotation: Int?
     /// The most bytes by which the synced files of a member have grown.
@@ -72,4 +77,10 @@ struct FollowedWrite {
     }
 
     var syncedMembers: Int { Set(synced.map(\.member)).count }
+
+    /// Whether each member that has synced it has changed a file with this name.
+    func isEachCopy(in name: String) -> Bool {
+        let members = synced.union(behind).filter { $0.name == name }.map(\.member)
+        return synced.allSatisfy { members.contains($0.member) }
+    }
 }

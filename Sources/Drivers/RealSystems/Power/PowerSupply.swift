@@ -60,6 +60,8 @@ final class PowerSupply: CallWatcher {
         let losses = plan.faults.indices.filter { plan.faults[$0].form?.powerLoss != nil }
         plannedLosses = losses.count
         followsCommand = plan.faults.prefix(losses.last ?? 0).contains { $0.command != nil }
+        let seconds = (plan.faults.last?.afterNanoseconds ?? 0) / .seconds(10) * 10 + 30
+        state.update { $0.evidence.nextTime = plan.followsEvents ? "served+1s" : "\(seconds)s" }
     }
 
     func expectLosses() { state.update { $0.comingLosses = plannedLosses } }

@@ -6,7 +6,7 @@ struct SingleWrites {
         writes.reduce(writes.first?.synced ?? []) { $0.intersection($1.synced) }
     }
 
-    /// Those of a batch's kind. Of another kind, a log may have only the difference to the old value.
+    /// Those of the first kind. Of another kind, a log may have only the difference to the old value.
     private var holders: [Set<Int>] { writes.filter { $0.kind == 0 }.flatMap(\.holders) }
 
     private var fewestMembers: Int { writes.map(\.syncedMembers).min() ?? 0 }
@@ -15,7 +15,7 @@ struct SingleWrites {
     var fewestHolders: Int { min(fewestMembers, holders.map(\.count).min() ?? 0) }
 
     func lacksSyncs(_ batch: FollowedWrite) -> Bool {
-        !neededFiles.isSubset(of: batch.synced) || batch.syncedMembers < fewestMembers
+        !neededFiles.isSubset(of: batch.synced) || batch.syncedMembers < max(1, fewestMembers)
     }
 
     /// Whether an answered write is on too few disks, or not on one that had each single write.
@@ -41,5 +41,29 @@ struct SingleWrites {
         let synced = writes.count { $0.synced.contains(file) }
         let abandoned = writes.count { $0.abandoned.contains(file) }
         return synced > 2 * abandoned && !writes.contains { $0.left.contains { $0.file.name == file.name } }
+    }
+
+    /// The files in which a write has left changes, without those that its member syncs in the background. The sync of such
+    /// a file is under way, and other writes of that kind do without it.
+    func suspectFiles(of write: FollowedWrite) -> Set<String> {
+        let files = write.left.map(\.file).filter { file in
+            write.abandoned.contains(file)
+                || writes.allSatisfy { $0.kind != write.kind || $0.isEachCopy(in: file.name) }
+        }
+        return Set(files.map(\.name))
+    }
+
+    /// Whether each write goes to one of several shards, and some kind has yet to reach them all.
+    func lacksShard(among members: Int) -> Bool {
+        let shards = { (writes: [FollowedWrite]) in Set(writes.flatMap(\.synced).map(\.member)).count }
+        guard writes.allSatisfy({ $0.syncedMembers == 1 }), shards(writes) > 1 else { return false }
+        return Dictionary(grouping: writes, by: \.kind).values.contains {
+            shards($0) < members && $0.count < 6 * members
+        }
+    }
+
+    /// The median growth of the kind that adds most to its files.
+    var usualGrowth: Int {
+        Dictionary(grouping: writes, by: \.kind).values.map { $0.map(\.growth).sorted()[$0.count / 2] }.max() ?? 0
     }
 }

@@ -13,6 +13,9 @@ struct WriteFollower {
         let path: String
     }
 
+    /// Ends the trail within a write that asks for a sync beyond its ``SyncCuts``.
+    private struct Cut: Error {}
+
     let cluster: ManagedCluster
     let power: PowerSupply
     let load: any BlackoutLoad
@@ -25,6 +28,8 @@ struct WriteFollower {
     var answeredAt = 0
     /// For each write that has changed a file with `O_DSYNC`, that file.
     var unheldFiles: [String] = []
+    /// The latest single write, if no disk had its marker.
+    var unfound: (kind: Int, markers: [String])?
 
     mutating func follow(_ writes: BlackoutWrites) throws -> WriteTrail {
         var trail = WriteTrail(writes, members: struck.count, after: power.state.value.evidence, seed: power.seed)
@@ -33,6 +38,8 @@ struct WriteFollower {
             try follow(&trail)
         } catch let late as LateSync {
             trail.lateFile = late.path
+        } catch is Cut {
+            trail.isCut = true
         }
         if 2 * unheldFiles.count > trail.count { power.state.update { $0.unheldLog = unheldFiles.last } }
         return trail
@@ -41,12 +48,12 @@ struct WriteFollower {
     private mutating func follow(_ trail: inout WriteTrail) throws {
         var start = MonotonicClock.now()
         var savedWrites = 0
-        while savedWrites < 3, var write = try followOne(in: trail) {
+        while savedWrites < 3, var write = try followOne(in: &trail) {
             let timeShare = Double(MonotonicClock.now() - start) / Double(9 * power.stepNanoseconds)
             if trail.goesOn(after: write, timeShare: timeShare) {
-                guard let (width, rotation) = trail.nextBatch else { continue }
+                guard let (role, rotation) = trail.takeBatch() else { continue }
                 let batchStart = MonotonicClock.now()
-                let last = try followBatch(width: width, rotation: rotation, in: &trail)
+                let last = try followBatch(role, rotation: rotation, in: &trail)
                 // A batch must not take the time of many single writes.
                 start += min(3 * (MonotonicClock.now() - batchStart) / 4, 4 * power.stepNanoseconds)
                 guard let last else { continue }
@@ -79,7 +86,7 @@ struct WriteFollower {
     }
 
     /// Nil if no write is answered in time.
-    private mutating func followOne(in trail: WriteTrail) throws -> FollowedWrite? {
+    private mutating func followOne(in trail: inout WriteTrail) throws -> FollowedWrite? {
         let patience = patience(steps: 30)
         while !patience.isOver {
             try letCatchUp()
@@ -87,23 +94,35 @@ struct WriteFollower {
             let kind = load.write(.alone)
             let rotation = trail.rotation(for: kind)
             var turns = turns(from: rotation ?? 0)
-            guard let progress = try passSyncs(in: &turns, patience), !progress.isImpossible else { return nil }
+            guard let progress = try passSyncs(in: &turns, within: trail.cuts(for: kind), patience),
+                !progress.isImpossible
+            else { return nil }
             if progress.open > 0, power.blocksWrite(among: struck) { return nil }
             guard progress.answers > 0 else { continue }
             answerTimes.append(MonotonicClock.now() - turns.latest)
             answeredAt = SyncLedger.now
             let changes = changes(since: marks)
             if let path = changes.values.compactMap(\.keptFile).min() { unheldFiles.append(path) }
-            return write(kind: kind, rotation: rotation, changes, seeking: progress.markers)
+            var answered = write(kind: kind, rotation: rotation, changes, seeking: progress.markers)
+            answered.passes = turns.allPasses
+            if let unfound,
+                !write(kind: kind, rotation: rotation, changes, seeking: unfound.markers).holders.contains([])
+            {
+                trail.bufferedKinds.insert(unfound.kind)
+            }
+            unfound = answered.holders.contains([]) ? (kind, progress.markers) : nil
+            return answered
         }
         return nil
     }
 
     /// Returns the state of the disks if the trail ends with these writes.
-    private mutating func followBatch(width: Int, rotation: Int, in trail: inout WriteTrail) throws -> FollowedWrite? {
+    private mutating func followBatch(_ role: BlackoutRole, rotation: Int, in trail: inout WriteTrail) throws
+        -> FollowedWrite?
+    {
         try letCatchUp()
         let earlier = markFolders()
-        guard let marks = try beginBatch(width: width) else {
+        guard let marks = try beginBatch(role) else {
             guard load.writeProgress?.answers == 1 else { return nil }
             // No sync has passed, so the leading write is the one to test.
             answeredAt = SyncLedger.now
@@ -112,19 +131,22 @@ struct WriteFollower {
         }
         var turns = turns(from: rotation)
         // A member may confirm a whole batch when it has synced only a part.
-        if width > 1 { turns.syncsPerTurn = 1 }
+        if role.count > 1 { turns.syncsPerTurn = 1 }
         let patience = patience(steps: 30)
         var seen = 0
+        var seenMarkers = 0
         while let progress = try passSyncs(in: &turns, beyond: seen, patience), progress.answers > 0 {
             guard progress.answers > seen else {
                 return try endBatch(since: marks, rotation: rotation, progress, in: &trail)
             }
             answeredAt = SyncLedger.now
             turns.noteAnswer(at: MonotonicClock.now())
-            let markers = trail.batches.followsMarkers ? Array(progress.markers.dropFirst(seen)) : []
-            let disks = write(kind: 0, rotation: rotation, changes(since: marks), seeking: markers)
+            let markers = trail.batches.followsMarkers ? Array(progress.markers.dropFirst(seenMarkers)) : []
+            let disks = write(
+                kind: FollowedWrite.batchKind, rotation: rotation, changes(since: marks), seeking: markers)
             guard trail.goesOn(inBatch: disks, progress, isFirst: seen == 0) else { return disks }
             seen = progress.answers
+            seenMarkers = progress.markers.count
         }
         return nil
     }
@@ -135,10 +157,10 @@ struct WriteFollower {
         // A member may be about to write the rest, or to sync if the answers didn't need it.
         Pause.milliseconds(3)
         let grace = patience(steps: struck.count > 1 ? 2 : 0)
-        var last = write(kind: 0, rotation: rotation, changes(since: marks))
+        var last = write(kind: FollowedWrite.batchKind, rotation: rotation, changes(since: marks))
         while !trail.batches.singles.abandonedLogs(of: last).isEmpty, !grace.isOver {
             Pause.milliseconds(5)
-            last = write(kind: 0, rotation: rotation, changes(since: marks))
+            last = write(kind: FollowedWrite.batchKind, rotation: rotation, changes(since: marks))
         }
         guard trail.goesOn(afterBatch: last, progress) else { return last }
         try letCatchUp(rounds: trail.writes.widest)
@@ -148,7 +170,7 @@ struct WriteFollower {
     /// Sends writes during the sync of another one. A wrong group commit takes that sync for all.
     ///
     /// - Returns: the folders before them; nil if the leading write doesn't wait for a sync.
-    private func beginBatch(width: Int) throws -> Marks? {
+    private func beginBatch(_ role: BlackoutRole) throws -> Marks? {
         _ = load.write(.leading)
         let moment = power.stepNanoseconds / 5 + 2 * (usualAnswerTime ?? 0)
         wait(upTo: 10 * power.stepNanoseconds) { !power.waitingMembers(among: struck).isEmpty }
@@ -157,7 +179,7 @@ struct WriteFollower {
         guard !waiting.isEmpty, load.writeProgress?.awaitsFirstAnswer == true else { return nil }
         for member in waiting { try cluster.imageSyncs(of: member, power) }
         let marks = markFolders()
-        _ = load.write(.overlapping(count: width))
+        _ = load.write(role)
         wait(upTo: 3 * moment) { hasWritten(since: marks) }
         wait(upTo: moment / 2)
         for call in struck.flatMap(power.takeImagedSyncs) { call.release() }
@@ -224,7 +246,9 @@ struct WriteFollower {
     }
 
     /// Returns at a further answer, when all writes have ended, or when nothing has happened for long, as at a paused member.
-    private func passSyncs(in turns: inout SyncTurns, beyond answers: Int = 0, _ patience: Patience) throws
+    private func passSyncs(
+        in turns: inout SyncTurns, beyond answers: Int = 0, within cuts: SyncCuts? = nil, _ patience: Patience
+    ) throws
         -> BlackoutProgress?
     {
         while !patience.isOver, !turns.isIdle(at: MonotonicClock.now()) {
@@ -233,7 +257,11 @@ struct WriteFollower {
             let waiting = power.waitingMembers(among: turns.order)
             guard let progress = load.writeProgress else { return nil }
             guard progress.open > 0, progress.answers == answers else { return progress }
-            guard let member = turns.next(among: waiting, at: MonotonicClock.now()) else { continue }
+            let allowed = waiting.filter { cuts?.allowsSync(of: $0, after: turns.allPasses) ?? true }
+            if allowed.isEmpty, !waiting.isEmpty, MonotonicClock.now() > turns.latest + 2 * power.stepNanoseconds {
+                throw Cut()
+            }
+            guard let member = turns.next(among: allowed, at: MonotonicClock.now()) else { continue }
             try pass(member)
             turns.notePass(of: member, at: MonotonicClock.now())
         }

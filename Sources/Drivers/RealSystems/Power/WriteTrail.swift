@@ -5,7 +5,8 @@ import LoadGeneration
 /// The next sync would make up for a write that wasn't durable, so only the last write is really tested. The trail first
 /// surveys each kind of write with each order of the members. Then it aims: it ends at a write that looks least durable.
 ///
-/// Batches go out in between. If the disks don't show which of their writes they have, the trail ends within one.
+/// Batches go out in between. If no single write stands out, the trail ends within a batch. A trail for a
+/// ``SyncEvidence/Errand`` has no survey.
 struct WriteTrail {
     private struct Step {
         let write: FollowedWrite
@@ -22,14 +23,13 @@ struct WriteTrail {
         let backing: Int
         /// The files in which it has left changes, of those that are synced at other times.
         let leftFiles: Int
-        /// Higher the less it has added to its files, if that is unusually little or lacks its marker. The rest may be in
-        /// a buffer.
+        /// Higher the less it has added to its files, if that is unusually little or its marker comes late. The rest may be
+        /// in a buffer.
         let smallness: Int
 
-        var signs: (Int, Int, Int) { (doubts, leftFiles, smallness) }
-
         func isClose(to other: Rank, within syncs: Int) -> Bool {
-            signs == other.signs && backing <= other.backing + syncs
+            (doubts, leftFiles, smallness) == (other.doubts, other.leftFiles, other.smallness)
+                && backing <= other.backing + syncs
         }
 
         static func < (first: Rank, second: Rank) -> Bool {
@@ -41,6 +41,8 @@ struct WriteTrail {
 
     /// The time after which it ends in any case, as a multiple of the usual time.
     private static let longest = 10.0
+    /// A write without a value should add at least a key and a header to its files.
+    private static let leastGrowth = 16
 
     let writes: BlackoutWrites
     private let members: Int
@@ -58,6 +60,12 @@ struct WriteTrail {
     /// Whether the next batch is to end it in place of the latest write.
     private var wantsLastBatch = false
     private var hasEndedInBatch = false
+    /// Whether its time or its writes have run out.
+    private var isLate = false
+    /// Whether it has ended between two syncs of a write.
+    var isCut = false
+    /// The kinds of write whose marker has reached the disks only with the next write.
+    var bufferedKinds: Set<Int> = []
     /// See ``Withholding/lateFile``; nil unless that has cut the trail short.
     var lateFile: String?
 
@@ -84,20 +92,41 @@ struct WriteTrail {
     /// - Parameter timeShare: how much of the usual time for all writes has passed.
     mutating func goesOn(after write: FollowedWrite, timeShare: Double) -> Bool {
         append(write)
-        batches.singles.writes.append(write)
-        let isForced = write.synced.isEmpty || count >= writes.most || timeShare >= Self.longest
-        let isChosen = !isForced && isSurveyed && batches.isFinished && endsByChoice(timeShare: timeShare)
-        wantsLastBatch = isChosen && !areBatchesTested && isLatestOrdinary
-        hasEnded = isForced || (isChosen && !wantsLastBatch)
+        if earlier.errand == nil { batches.singles.writes.append(write) }
+        let isForced = write.synced.isEmpty || isLate
+        isLate = count >= writes.most || timeShare >= Self.longest
+        let isDue = isForced || isLate || isReady(timeShare: timeShare)
+        wantsLastBatch = isDue && !isForced && prefersBatch
+        hasEnded = isDue && !wantsLastBatch
         return !hasEnded
     }
 
+    private mutating func isReady(timeShare: Double) -> Bool {
+        switch earlier.errand {
+        case .batch: batches.isFinished
+        case .cut: false
+        case nil:
+            isSurveyed && batches.isFinished && !batches.singles.lacksShard(among: members)
+                && endsByChoice(timeShare: timeShare)
+        }
+    }
+
+    private var prefersBatch: Bool {
+        guard writes.widest > 0, !earlier.areBatchesTested, batches.isSufficient else { return false }
+        return earlier.errand == .batch || isOrdinary(count - 1, among: ranks(testing: []))
+    }
+
+    /// Limits the syncs of the next write; nil if that is to be answered.
+    func cuts(for kind: Int) -> SyncCuts? {
+        earlier.errand == .cut && count > 0 && earlier.cuts?.kind == kind ? earlier.cuts : nil
+    }
+
     /// The batch that should go out now. They follow the survey, and then come now and again.
-    var nextBatch: (width: Int, rotation: Int)? {
-        if wantsLastBatch { return (writes.widest, steps.last?.write.rotation ?? 0) }
-        guard writes.widest > 0, isSurveyed else { return nil }
+    mutating func takeBatch() -> (role: BlackoutRole, rotation: Int)? {
+        if wantsLastBatch { return (.overlapping(count: writes.widest), steps.last?.write.rotation ?? 0) }
+        guard writes.widest > 0, earlier.errand.map({ $0 == .batch }) ?? isSurveyed else { return nil }
         guard !batches.isFinished || (aimed == 0 && count >= countAtBatch + 32) else { return nil }
-        return (batches.width, batches.count % members)
+        return (batches.takeRole(), batches.count % members)
     }
 
     /// Takes the disks at new answers to a batch.
@@ -128,7 +157,9 @@ struct WriteTrail {
     }
 
     private mutating func append(_ write: FollowedWrite) {
-        var exposed: Set<SyncDoubt> = 2 * write.syncedMembers <= members ? [.minority] : []
+        // A batch reaches several shards, but each of its writes only one.
+        let isSharded = write.kind == FollowedWrite.batchKind && steps.allSatisfy { $0.exposed.contains(.minority) }
+        var exposed: Set<SyncDoubt> = isSharded || 2 * write.syncedMembers <= members ? [.minority] : []
         for (kind, name) in writes.kinds.enumerated() {
             let latest = kind == write.kind ? write : steps.last { $0.write.kind == kind }?.write
             for change in write.unsynced.intersection(latest?.left ?? []) {
@@ -159,28 +190,36 @@ struct WriteTrail {
         aimed += 1
         // A doubt may still be tested, or turn out to have been chance.
         let timeLimit = aimed <= 2 * turn ? Self.longest / 2 : 2
-        let waits = !testsAll && timeShare < timeLimit && count + 2 * turn < writes.most
+        let hasTime = timeShare < timeLimit && count + 2 * turn < writes.most
+        let bestOfAll = best(of: ranks[...])
+        let missesOddWrite = aimed <= 8 * turn && own < ranks[bestOfAll] && !isOrdinary(bestOfAll, among: ranks)
+        let waits = hasTime && (!testsAll || missesOddWrite)
         // The best write gets one turn to come again. Then the best of the recent ones will do.
-        let best = best(of: aimed <= turn || waits ? ranks[...] : ranks.suffix(2 * turn))
+        let best = aimed <= turn || waits ? bestOfAll : best(of: ranks.suffix(2 * turn))
         target = steps[best].write
         // Each write adds to the backing of its own files, so two alike may outrank each other for ever.
         let isAlike = aimed > 4 * turn && own.isClose(to: ranks[best], within: members)
         return !waits && (best == count - 1 || isAlike)
     }
 
-    /// Whether most writes of a batch's kind, with the same order of members, look as bad as the latest write.
-    private var isLatestOrdinary: Bool {
-        let open = openDoubts
-        if earlier.isComplete, open.isEmpty { return true }
-        let ranks = ranks(testing: open)
-        let latest = steps[count - 1].write
-        let peers = steps.indices.filter { steps[$0].write.kind == 0 && steps[$0].write.rotation == latest.rotation }
-        let alike = peers.count { place in
-            let synced = steps[place].write.synced
-            return ranks[place].signs >= ranks[count - 1].signs && synced.count <= latest.synced.count
-                && Set(synced.map(\.member)).isSubset(of: latest.synced.map(\.member))
+    /// Whether a write looks no worse than most new keys with the same order of members. A batch then tests as much.
+    private func isOrdinary(_ place: Int, among ranks: [Rank]) -> Bool {
+        let step = steps[place]
+        let suspects = batches.singles.suspectFiles(of: step.write)
+        guard !steps.flatMap(\.write.synced).contains(where: { suspects.contains($0.name) }),
+            ranks[place].smallness == 0
+        else { return false }
+        let doubts = openDoubts.filter { tests($0, after: step) }
+        let isSharded = steps.allSatisfy { $0.write.syncedMembers == 1 }
+        let members = Set(step.write.synced.map(\.member))
+        // The kinds begin one by one, and have left no changes before that.
+        let others = steps.indices.dropFirst(writes.kinds.count * (writes.kinds.count + 1) / 2).filter { $0 != place }
+        let peers = others.map { steps[$0] }.filter { $0.write.kind == 0 && $0.write.rotation == step.write.rotation }
+        let alike = peers.count { peer in
+            doubts.allSatisfy { tests($0, after: peer) }
+                && (isSharded || members.isSuperset(of: peer.write.synced.map(\.member)))
         }
-        return 3 * alike >= 2 * peers.count
+        return peers.isEmpty ? doubts.isEmpty || step.write.kind == 0 : 3 * alike >= 2 * peers.count
     }
 
     private func best(of ranks: ArraySlice<Rank>) -> Int {
@@ -193,17 +232,22 @@ struct WriteTrail {
         var syncs: [FollowedWrite.File: Int] = [:]
         for file in steps.flatMap(\.write.synced) { syncs[file, default: 0] += 1 }
         let syncedNames = Set(syncs.keys.map(\.name))
-        // A sound kind may be small too, and must not end every trail.
-        let usualGrowth = earlier.losses == 0 ? steps.reduce(0) { $0 + $1.write.growth } / count : 0
-        let expectsMarkers = earlier.losses == 0 && steps.contains { $0.write.holders.contains { !$0.isEmpty } }
+        let usualGrowth = batches.singles.usualGrowth
         return steps.map { step in
-            let smallness = 2 * step.write.growth < usualGrowth ? step.write.growth.leadingZeroBitCount : 0
-            return Rank(
+            Rank(
                 doubts: open.count { tests($0, after: step) },
                 backing: step.write.synced.reduce(0) { $0 + syncs[$1, default: 0] },
                 leftFiles: step.left.count(where: syncedNames.contains),
-                smallness: expectsMarkers && step.write.holders.contains([]) ? .max : smallness)
+                smallness: smallness(of: step.write, beside: usualGrowth))
         }
+    }
+
+    private func smallness(of write: FollowedWrite, beside usualGrowth: Int) -> Int {
+        // A sound kind may be small too, and must not end every trail.
+        guard earlier.losses == 0 else { return 0 }
+        if bufferedKinds.contains(write.kind), write.holders.contains([]) { return .max }
+        let least = write.holders.isEmpty ? min(Self.leastGrowth, usualGrowth / 2) : usualGrowth / 2
+        return write.growth < least ? write.growth.leadingZeroBitCount : 0
     }
 
     private func tests(_ doubt: SyncDoubt, after step: Step) -> Bool {
@@ -223,18 +267,19 @@ struct WriteTrail {
 
     var isComplete: Bool { hasEnded && isSurveyed && (hasEndedInBatch || batches.isSufficient) }
 
-    /// Whether this loss or an earlier one would show a write that was answered before its part of a batch was synced.
-    var areBatchesTested: Bool {
-        writes.widest == 0 || earlier.areBatchesTested || hasEndedInBatch
-            || (batches.followsMarkers && batches.count > 0)
-    }
+    /// Only a loss can test a batch. A marker on the disks may still lack the record of its commit.
+    var testsBatch: Bool { writes.widest == 0 || (wantsLastBatch && hasEndedInBatch) }
 
-    var unsyncedKind: String? { steps.last.flatMap { $0.write.synced.isEmpty ? writes.kinds[$0.write.kind] : nil } }
+    var unsyncedKind: String? {
+        guard let last = steps.last?.write, last.synced.isEmpty else { return nil }
+        return last.kind == FollowedWrite.batchKind ? "a write in a batch" : writes.kinds[last.kind]
+    }
 
     /// The doubts of this trail and of earlier ones that no earlier loss has tested.
     ///
     /// Work in the background raises none: a file counts only if most writes sync it, or each write of a kind changes it.
     var openDoubts: Set<SyncDoubt> {
+        guard earlier.errand == nil else { return [] }
         var doubts = earlier.untested
         if steps.contains(where: { $0.exposed.contains(.minority) }) { doubts.insert(.minority) }
         let copies = steps.reduce(0) { $0 + $1.write.syncedMembers }
@@ -242,7 +287,7 @@ struct WriteTrail {
         let logs = Set(steps.flatMap(\.left)).filter { name in 2 * syncs.count { $0.name == name } > copies }
         for (kind, name) in writes.kinds.enumerated() {
             let own = steps(of: kind)
-            var files = logs.intersection(own.flatMap(\.left))
+            var files = logs.intersection(own.flatMap { batches.singles.suspectFiles(of: $0.write) })
             if isSurveyed(own), let first = own.first {
                 files.formUnion(own.reduce(first.left) { $0.intersection($1.left) })
                 let needed = own.reduce(first.write.synced) { $0.intersection($1.write.synced) }

@@ -12,6 +12,13 @@ struct PowerLossTests {
         )
     }
 
+    private func run(_ program: String, _ way: String, losses: Int) async throws -> RealRun {
+        try await OwnSystem.run(
+            OwnSystem.smallStore(program, way: way, nodes: 1),
+            "--clients 4 --think 20ms --warm-up 0s --timeout 20s --key-count 4"
+                + String(repeating: " --fault 'served+200ms power-off all for 10ms'", count: losses))
+    }
+
     private func storeWithDeletes(_ way: String) -> String {
         """
         service: key-value
@@ -78,7 +85,8 @@ struct PowerLossTests {
 
     @Test(
         "each write of a batch must be durable at its answer, whether or not the log shows it",
-        arguments: Tier.sample(1, of: ["sound", "eager", "buffered", "split"].flatMap { [$0, $0 + "-encoded"] }),
+        arguments: Tier.sample(
+            1, of: ["sound", "eager", "buffered", "split"].flatMap { [$0, $0 + "-encoded"] } + ["eager-intent"]),
         Tier.sample(1, of: ["store", "lock"]))
     func partOfBatch(way: String, service: String) async throws {
         let run = try await OwnSystem.run(
@@ -90,13 +98,27 @@ struct PowerLossTests {
     }
 
     @Test(
+        "batches have writes to old keys, and to the key that is being synced",
+        arguments: Tier.sample(1, of: ["riding", "merging"]))
+    func kindsInBatch(way: String) async throws {
+        let run = try await run("batches.py", way, losses: 1)
+        #expect(run.result.status == 4, "\(run.result.testDescription)")
+    }
+
+    @Test(
+        "a write with two syncs needs a loss between them",
+        arguments: Tier.sample(1, of: [("twice", 1, Int32(5)), ("twice", 2, 0), ("erasing", 2, 4)]))
+    func halfDone(way: String, losses: Int, status: Int32) async throws {
+        let run = try await run("batches.py", way, losses: losses)
+        #expect(run.result.status == status, "\(run.result.testDescription)")
+        #expect(run.result.output.contains("a write takes 2 syncs") == (losses == 1))
+    }
+
+    @Test(
         "a store that leaves changes after each sync needs a loss for each kind of write",
         arguments: Tier.sample(1, of: [("marks", Int32(0)), ("swapped-marks", 4)]))
     func marks(way: String, status: Int32) async throws {
-        let run = try await OwnSystem.run(
-            OwnSystem.smallStore("durable.py", way: way, nodes: 1),
-            "--clients 2 --think 5ms --warm-up 0s --duration 13s --timeout 20s --key-count 4 "
-                + "--fault '200ms power-off all for 100ms' --fault '6s power-off all for 100ms'")
+        let run = try await run("durable.py", way, losses: 3)
         #expect(run.result.status == status, "\(run.result.testDescription)")
     }
 
@@ -109,6 +131,16 @@ struct PowerLossTests {
             "--clients 1 --think 5ms --warm-up 0s --duration 14s --timeout 20s --fault '200ms power-off all for 100ms'")
         #expect(run.result.status == status, "\(run.result.testDescription)")
         #expect(run.result.output.contains(/fault +power-off 0,1,2/) == (status == 4))
+    }
+
+    @Test(
+        "replicas must not confirm a write that came during their sync", .enabled(if: Tier.isAll),
+        arguments: ["sound", "eager"], ["", "-encoded"])
+    func quorum(way: String, coding: String) async throws {
+        let run = try await OwnSystem.run(
+            OwnSystem.smallStore("quorum.py", way: way + coding, nodes: 3),
+            "--think 50ms --warm-up 0s --timeout 20s --fault 'served+200ms power-off all for 10ms'")
+        #expect(run.result.status == (way == "sound" ? 0 : 4), "\(run.result.testDescription)")
     }
 
     @Test(

@@ -3,6 +3,11 @@
 - encoded: the logs don't show the keys and values.
 - eager: it also confirms the first write of the next batch.
 - buffered: the last write of a batch reaches its log only with the next batch.
+- intent: each write is logged on arrival too, in a record that recovery ignores.
+- merging: a write is confirmed with another one of its key that is under way.
+- riding: a write to an old key is confirmed with the batch that is under way.
+- twice: each write takes two commits.
+- erasing: the same, but the first commit erases the old value.
 - split: it has two logs, and syncs only one for a batch.
 """
 
@@ -21,6 +26,7 @@ logs = [os.open(f"{os.environ['DATA']}/{name}", os.O_RDWR | os.O_CREAT | os.O_AP
 data = dict(line.split(" ", 1) for log in logs for line in os.pread(log, 64 << 20, 0).decode(coding).splitlines())
 locks = {}
 waiting = queue.Queue()
+under_way = {}
 
 
 def append(key, value):
@@ -37,21 +43,34 @@ def commit():
         due = buffered + batch
         buffered = [due.pop()] if "buffered" in ways and len(batch) > 1 else []
         changed = [append(key, value) for key, value, _ in due]
+        under_way.update({key: done for key, _, done in batch})
         os.fdatasync(changed[0])
+        under_way.clear()
         if "eager" in ways and len(batch) == 4 and not waiting.empty():
             batch.append(waiting.queue[0])
         for _, _, done in batch:
             done.set()
 
 
-def put(key, value):
+def commit_one(key, value):
     done = threading.Event()
     waiting.put((key, value, done))
+    if "riding" in ways and key in data:
+        done = next(iter(list(under_way.values())), done)
     done.wait()
+
+
+def put(key, value):
+    if "intent" in ways:
+        append("intent", f"{key} {value}")
+    if "twice" in ways or "erasing" in ways:
+        commit_one(key if "erasing" in ways else "intent", "")
+    commit_one(key, value)
     data[key] = value
 
 
 def handle(key, value, _):
+    is_merged = "merging" in ways and value is not None and key in under_way
     with locks.setdefault(key, threading.Lock()):
         if key.startswith("locks/"):
             owner, lease = value.split()
@@ -59,9 +78,11 @@ def handle(key, value, _):
             if holder != owner and float(expiry) > time.time():
                 return (409, "")
             value = f"{owner} {time.time() + int(lease) / 1000}"
-        if value is not None:
+        if is_merged:
+            data[key] = value
+        elif value is not None:
             put(key, value)
-        return (200, data[key]) if key in data else (404, "")
+        return (200, data[key]) if data.get(key) else (404, "")
 
 
 threading.Thread(target=commit, daemon=True).start()

@@ -1,0 +1,95 @@
+"""Node 0 serves a store. It answers a write when two of three nodes have confirmed it, and recovers from all logs.
+
+Each node syncs its writes in batches. $WAY is a list of these words:
+
+- encoded: the logs don't show the keys and values.
+- eager: with each batch, a node also confirms the first write of its next one.
+"""
+
+import os
+import queue
+import socket
+import threading
+import time
+from itertools import count
+
+from small_http import serve
+
+ways = os.environ["WAY"].split("-")
+coding = "cp037" if "encoded" in ways else "ascii"
+peers = [(peer.split(":")[0], int(peer.split(":")[1])) for peer in os.environ["PEERS"].split(",")]
+log = os.open(os.environ["DATA"] + "/log", os.O_RDWR | os.O_CREAT | os.O_APPEND)
+listener = socket.create_server((os.environ["HOST"], int(os.environ["PEER_PORT"])))
+confirmations = {}
+locks = {}
+
+
+def receive(link, waiting):
+    for line in link.makefile():
+        waiting.put(line)
+
+
+def follow():
+    link = listener.accept()[0]
+    link.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+    link.sendall(os.pread(log, 64 << 20, 0).decode(coding).encode() + b"\n")
+    waiting = queue.Queue()
+    threading.Thread(target=receive, args=(link, waiting), daemon=True).start()
+    while True:
+        batch = [waiting.get()]
+        batch += [waiting.get() for _ in range(waiting.qsize())]
+        os.write(log, "".join(batch).encode(coding))
+        os.fdatasync(log)
+        if "eager" in ways and not waiting.empty():
+            batch.append(waiting.queue[0])
+        link.sendall("".join(line.split()[0] + "\n" for line in batch).encode())
+
+
+def dial(peer):
+    while True:
+        try:
+            link = socket.create_connection(peer)
+            link.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            return link
+        except OSError:
+            time.sleep(0.02)
+
+
+def collect(node, answers):
+    for line in answers:
+        nodes, done = confirmations[int(line)]
+        nodes.add(node)
+        if len(nodes) > 1:
+            done.set()
+
+
+def lead():
+    links = [dial(peer) for peer in peers]
+    records = []
+    for node, link in enumerate(links):
+        answers = link.makefile()
+        records += [line.split() for line in iter(answers.readline, "\n")]
+        threading.Thread(target=collect, args=(node, answers), daemon=True).start()
+    data = {key: value for _, key, value in sorted(records, key=lambda record: int(record[0]))}
+    numbers = count(time.time_ns())
+
+    def handle(key, value, _):
+        with locks.setdefault(key, threading.Lock()):
+            if value is not None:
+                number = next(numbers)
+                confirmations[number] = (set(), threading.Event())
+                for link in links:
+                    link.sendall(f"{number} {key} {value}\n".encode())
+                confirmations[number][1].wait()
+                data[key] = value
+            return (200, data[key]) if key in data else (404, "")
+
+    return handle
+
+
+def redirect(key, _value, _headers):
+    return (307, "", ("Location", f"http://{os.environ['ADDRESSES'].split(',')[0]}/{key}"))
+
+
+threading.Thread(target=follow, daemon=True).start()
+serve((os.environ["HOST"], int(os.environ["PORT"])), lead() if os.environ["ID"] == "0" else redirect)
