@@ -29,7 +29,7 @@ struct FaultTests {
     @Test(
         "invalid faults are refused with the reason",
         arguments: [
-            ("heal", "doesn't say when"), ("1s explode", "valid forms are"), ("1s loss 0.1", "simulator"),
+            ("heal", "doesn't say when"), ("1s explode", "list faults"), ("1s loss 0.1", "simulator"),
             ("5s heal", "after the window's end"), ("1s kill 3", "there are 3"),
             ("1s partition 0,c99|rest", "c99"), ("1s kill 0 at lunch", "names no crash point of this system"),
         ])

@@ -60,6 +60,9 @@ struct FaultPhrase {
 
     private var adviceOnNames: String? {
         if verb == "stop" { return "write 'kill' to end a node, or 'pause' to freeze it" }
+        guard Fault.forms.contains(where: { $0.split(separator: " ").first == verb[...] }) else {
+            return "write one like 'kill 0' or 'pause 0'; 'coordbench list faults' says which systems take which"
+        }
         if let sides, Set([sides.first, sides.second]) == ["clients", "servers"] {
             return "name the clients by their numbers, as in 'partition c0,c1|rest'"
         }
