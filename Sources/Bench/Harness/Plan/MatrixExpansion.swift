@@ -43,6 +43,7 @@ struct MatrixExpansion {
                 one.mix = [Placed(shared, at: .builtIn)]
             }
             try addColdKeys(to: &one, of: entries)
+            try addAccounts(to: &one, of: entries)
             if !one.has(.keys),
                 let shared = Self.sharedKeyCount(
                     of: entries, hasFaults: !matrix.faults.isEmpty, connects: !one.connect.isEmpty)

@@ -102,7 +102,7 @@ struct BalanceExplanation {
         guard group.count <= Self.largestTrial else {
             return .unknown(
                 reason: "\(group.count) transfers without an answer can't be told apart by the final balances; "
-                    + "that needs more accounts, or fewer such transfers")
+                    + "that needs more accounts; raise --key-count")
         }
         // An account's balance must be explained once its last transfer has been chosen or left out.
         var closed = [[Int]](repeating: [], count: group.count)

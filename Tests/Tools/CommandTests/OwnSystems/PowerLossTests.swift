@@ -223,6 +223,18 @@ struct PowerLossTests {
         }
     }
 
+    @Test("a user's bank gets more accounts for each loss", arguments: [(1, 128), (3, 384)])
+    func accounts(losses: Int, accounts: Int) async throws {
+        try await TemporaryFolder.with { folder in
+            try "{service: bank, promise: atomic, start: ./bank, client: {adapter: ./adapter}}"
+                .write(to: folder.appending(path: "mine.yaml"), atomically: true, encoding: .utf8)
+            let faults = (1...losses).flatMap { ["--fault", "\(10 * $0)s power-off all for 1s"] }
+            let result = try await Command.run(
+                ["run", "mine.yaml", "--dry-run", "--format", "json"] + faults, in: folder)
+            #expect(result.output.firstMatch(of: /"keyCount"\W+(\d+)/)?.1 == "\(accounts)", "\(result.testDescription)")
+        }
+    }
+
     @Test("a user's store gets its deletes also beside a built-in system")
     func deletesInComparison() async throws {
         try await TemporaryFolder.with { folder in
