@@ -19,7 +19,8 @@ struct Evidence {
         guard let servers = block.servers else { return "the servers weren't examined" }
         let gaps = [
             doubt(aboutMalformedAnswers: load.malformedAnswers), unreadWrites(load), blindSpot, lostNode,
-            missedFault, idlePowerLoss(load, servers), unansweredKind(load), lostService, unstakedFault(load),
+            uncheckedFaults, missedFault, idlePowerLoss(load, servers), unansweredKind(load), unfreedLock(load),
+            lostService, unstakedFault(load),
             shortLease(load), load.divergence,
             stuckKey(load), missingRivals(load, servers),
         ]
@@ -48,6 +49,15 @@ struct Evidence {
         return isLock ? "a lock was never granted again after the faults" : "some keys took no write after the faults"
     }
 
+    /// The servers were never struck, so a lock's lasting holder explains the outage.
+    private func unfreedLock(_ load: LoadObservation) -> String? {
+        guard load.lacksRewrites, !record.plan.faults.isEmpty, record.plan.faults.allSatisfy(\.namesHolder) else {
+            return nil
+        }
+        let lease = Quantity.describe(nanoseconds: record.plan.workload.leaseNanoseconds)
+        return "a lock was never granted again after its holder was struck, although its lease was \(lease)"
+    }
+
     private func idlePowerLoss(_ load: LoadObservation, _ servers: ServerObservation) -> String? {
         guard let reason = servers.idlePowerLoss else { return nil }
         let hasRestart = record.plan.faults.contains { $0.form?.isRestart == true }
@@ -61,6 +71,12 @@ struct Evidence {
         let down = load.deadNodes + servers.absences.count + servers.losses.count
         guard load.hasLoneWriter, down >= max(1, nodes - 1) else { return nil }
         return "races between nodes weren't tested, because only one was up after the load; restart the others"
+    }
+
+    /// An interruption ends the checks after the load too.
+    private var uncheckedFaults: String? {
+        guard record.isInterrupted, !record.plan.faults.isEmpty else { return nil }
+        return "the trial was interrupted before the effect of its faults had been checked"
     }
 
     private var missedFault: String? {
@@ -100,7 +116,7 @@ struct Evidence {
     /// A server that forgets its locks shows that only if one is held when the fault strikes.
     private func unstakedFault(_ load: LoadObservation) -> String? {
         // Without service no lock can be asked for, and the trial is invalid.
-        guard let held = load.heldAcross, !record.isInterrupted, !TrialValidity.hasErrors(record) else { return nil }
+        guard let held = load.heldAcross, !TrialValidity.hasErrors(record) else { return nil }
         let faults = zip(record.plan.faults, record.faults).enumerated()
         for (number, (planned, fault)) in faults
         where (held.isEmpty ? planned.threatensState : planned.needsStake) && !held.contains(number) {

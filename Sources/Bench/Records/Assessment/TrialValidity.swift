@@ -152,6 +152,7 @@ enum TrialValidity {
                 + "\(factor) times as long, so use a longer --duration"
         }
         let (plan, lost) = (record.plan, record.arrivals.offered &- record.arrivals.completed)
+        if plan.faults.contains(where: \.namesHolder) { return "the users still waited for locks at the end; \(fact)" }
         if plan.isClosedLoop, silence < plan.timeoutNanoseconds, lost <= plan.clients * plan.inFlight {
             return "the users still waited at the end; \(fact). They may have waited for a silent member or a lost "
                 + "request; a shorter --timeout tells whether the system recovered"

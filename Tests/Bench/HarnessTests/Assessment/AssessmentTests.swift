@@ -51,6 +51,21 @@ struct AssessmentTests {
         #expect(Observations(sound.measured).assessed.verdict.isUnknown)
     }
 
+    @Test("an interrupted trial with faults isn't correct, since its last checks were cut short")
+    func interruptedChecks() throws {
+        var seen = try ObservedTrial.refusingWrites(1_000..<2_000)
+        #expect(seen.assessed.verdict.isCorrect)
+        seen.isInterrupted = true
+        #expect(seen.assessed.verdict.reason?.contains("interrupted") == true)
+    }
+
+    @Test("a lock that outlives its dead holder's lease is named")
+    func unfreedLock() throws {
+        var seen = try ObservedTrial.observations(faults: ["1s kill holder"]) { $1 < 1_000 ? .answered : nil }
+        seen.load?.lacksRewrites = true
+        #expect(seen.assessed.verdict.reason?.contains("although its lease was") == true)
+    }
+
     @Test("a lone writer passes only while another node is up", arguments: [false, true])
     func loneWriter(isKilled: Bool) throws {
         for up in [1, 2] {
