@@ -38,7 +38,15 @@ struct AtomicityTests {
     func smallerDifference() {
         let transfers = [Self.transfer(1, 0, 1, 40, .committed), Self.transfer(2, 0, 1, 1 << 32, .indeterminate)]
         let history = BankHistory(initialBalances: [100, 100], finalBalances: [100, 100], transfers: transfers)
-        #expect(AtomicityChecker.check(history).counterexample?.summary.contains("40 from") == true)
+        #expect(AtomicityChecker.check(history).counterexample?.summary.contains(/leave it (60|140)$/) == true)
+    }
+
+    @Test("only a transfer that is half done is a violation of atomicity", arguments: [Int64(60), 100])
+    func wholeTransfer(payer: Int64) {
+        let transfers = [Self.transfer(1, 0, 1, 40, .committed)]
+        let history = BankHistory(initialBalances: [100, 100], finalBalances: [payer, 100], transfers: transfers)
+        let start = payer == 60 ? "atomicity" : "a whole transfer was lost"
+        #expect(AtomicityChecker.check(history).counterexample?.summary.hasPrefix(start) == true)
     }
 
     struct Fault: Sendable, CustomTestStringConvertible {

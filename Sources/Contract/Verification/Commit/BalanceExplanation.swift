@@ -7,6 +7,7 @@
 struct BalanceExplanation {
     private(set) var verdict = Verdict.correct
 
+    private let final: [Int64]
     private var missing: [Int64]
     private var open: [TransferRecord]
     /// For each account the indices in `open` that touch it and are not settled.
@@ -20,6 +21,7 @@ struct BalanceExplanation {
         deadline: ContinuousClock.Instant? = nil
     ) {
         self.deadline = deadline
+        self.final = final
         missing = zip(final, history.initialBalances).map { $0 &- $1 }
         open = []
         touching = Array(repeating: [], count: final.count)
@@ -134,7 +136,10 @@ struct BalanceExplanation {
     }
 
     private func unexplained(_ account: Int) -> Verdict {
-        let summary = "atomicity: account \(account) differs by \(missing[account]) from what the transfers explain"
+        // Only a transfer that is half done changes the total.
+        let cause = missing.reduce(0, &+) == 0 ? "a whole transfer was lost, or happened without a commit" : "atomicity"
+        let expected = final[account] &- missing[account]
+        let summary = "\(cause): account \(account) has \(final[account]), but its transfers leave it \(expected)"
         let notes = missing.indices.filter { missing[$0] != 0 && $0 != account }.prefix(8)
             .map { "  account \($0) differs by \(missing[$0])" }
         return .violated(Counterexample(summary: summary, notes: notes))
