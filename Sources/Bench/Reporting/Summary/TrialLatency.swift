@@ -36,7 +36,11 @@ struct TrialLatency {
             counts.append(unserved)
         }
         let isInferred = labels.last == "not served" && row.plan.isClosedLoop
-        let conclusion = isInferred ? "Not served: errors, and what their clients would have sent in that time." : ""
+        let explanation =
+            row.plan.faults.isEmpty
+            ? "Not served: errors, and what their clients would have sent in that time."
+            : "Not served: a lower bound, since a closed loop sends little during an outage."
+        let conclusion = isInferred ? explanation : ""
         let total = counts.reduce(0) { $0 + Double($1) }
         let highest = Double(counts.max() ?? 1)
         let rows = zip(labels, counts).map { label, count in
