@@ -31,7 +31,7 @@ extension DescribedServers {
                 return "after the faults, a write to the primary couldn't be read at \(server) within the start-timeout"
             }
         } catch {
-            return "after the faults, a write found no primary (\(error))"
+            return "after the faults, the driver's primary took no write (\(error))"
         }
         let found = replicated.read(mark: mark, control)
         // If the primary has lost its data, the history decides.
