@@ -41,11 +41,11 @@ struct AtomicityTests {
         #expect(AtomicityChecker.check(history).counterexample?.summary.contains(/leave it (60|140)$/) == true)
     }
 
-    @Test("only a transfer that is half done is a violation of atomicity", arguments: [Int64(60), 100])
+    @Test("a lost transfer is told from one that is half done", arguments: [Int64(60), 100])
     func wholeTransfer(payer: Int64) {
         let transfers = [Self.transfer(1, 0, 1, 40, .committed)]
         let history = BankHistory(initialBalances: [100, 100], finalBalances: [payer, 100], transfers: transfers)
-        let start = payer == 60 ? "atomicity" : "a whole transfer was lost"
+        let start = payer == 60 ? "conservation" : "a whole transfer was lost"
         #expect(AtomicityChecker.check(history).counterexample?.summary.hasPrefix(start) == true)
     }
 
