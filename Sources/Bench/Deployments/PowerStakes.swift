@@ -26,5 +26,8 @@ package protocol BlackoutLoad {
     /// Nil if the load is lost.
     var writeProgress: BlackoutProgress? { get }
 
+    /// Begins some more writes, and after the delay sends requests that would reveal them.
+    func witnessWrites(after delay: UInt64)
+
     func releaseUsers()
 }

@@ -19,7 +19,7 @@ extension KeyValueSource: WriteStakingSource {
         guard kinds.contains("put"), KeyValueNaming.number(.register, place) != nil else { return [] }
         let name = { KeyValueNaming.key($0, place, prefix: options.prefixBytes) }
         let (key, counter, list) = (name(.register), name(.counter), name(.list))
-        let values = (1...5).map { LoadValues(options, users: 0).sample($0 * firstSample + number) }
+        let values = (1...6).map { LoadValues(options, users: 0).sample($0 * firstSample + number) }
         let creation = KeyValueCommand.compareAndSet(key: key, expected: nil, value: values[3])
         let writes: [(kind: String, needs: [String], precursor: Int?, key: Bytes, command: KeyValueCommand)] = [
             ("a put of a new key", ["put"], nil, key, .put(key: key, value: values[0])),
@@ -34,7 +34,24 @@ extension KeyValueSource: WriteStakingSource {
             StakedWrite(
                 write: $0.command, read: .get(key: $0.key), removal: .delete(key: $0.key),
                 shellCommand: "echo DEL \($0.key.text)", kind: $0.kind,
-                marker: writtenValue(of: $0.command)?[0..<KeyValueNaming.identityBytes].text, precursor: $0.precursor)
+                marker: writtenValue(of: $0.command)?[0..<KeyValueNaming.identityBytes].text, precursor: $0.precursor,
+                contender: contender(of: $0.command, replacing: values[0], by: kinds.contains("cas") ? values[5] : nil))
+        }
+    }
+
+    /// - Parameters:
+    ///   - first: the value of a series' first put.
+    ///   - other: a value for a cas; nil if the load has none.
+    private static func contender(of write: KeyValueCommand, replacing first: Bytes, by other: Bytes?)
+        -> KeyValueCommand?
+    {
+        switch (write, other) {
+        case (.delete, _): write
+        case (.put(let key, let value), let other?) where value != first:
+            .compareAndSet(key: key, expected: first, value: other)
+        case (.compareAndSet(let key, let expected, _), let other?):
+            .compareAndSet(key: key, expected: expected, value: other)
+        default: nil
         }
     }
 

@@ -45,7 +45,7 @@ struct HistoryPiece: Sendable {
     mutating func add(
         _ plan: TransactionPlan, _ completion: Completion<TransactionResult>, user: Int, during time: (UInt64, UInt64)
     ) {
-        if !plan.isScan {
+        if plan.writes {
             if serials.count <= plan.origin.user {
                 serials += repeatElement(0, count: plan.origin.user + 1 - serials.count)
             }

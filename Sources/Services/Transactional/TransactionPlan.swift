@@ -34,7 +34,7 @@ public struct TransactionPlan: Sendable {
     var amount: Int64 = 0
     /// Whether it reads keys for the judge, outside the load.
     var isScan = false
-    /// Whether it writes a key once more after faults, or reads that back.
+    /// Whether it is a check beside the load, such as one more write to a key after faults.
     var isLastCheck = false
 
     /// The unique number that a step writes or appends in an attempt.
@@ -92,4 +92,10 @@ extension TransactionPlan: MixedOperation {
     package var writes: Bool { steps.contains { $0.action != .read } }
     /// A transfer without funds commits after its reads.
     package var alwaysWrites: Bool { writes && kind != .bank }
+}
+
+extension TransactionPlan: WitnessedOperation {
+    package var witness: TransactionPlan? {
+        steps.first { $0.action != .read }.map { TransactionSource.read(of: $0.key, in: KeySpace(kind)) }
+    }
 }

@@ -142,14 +142,15 @@ extension TransactionSource: RewritingSource {
     private static let mostRewrites = 1_000
 
     package static func readsBack(options: WorkloadOptions) -> [TransactionPlan] {
-        rewrittenKeys(options).flatMap { space, keys in
-            // An audit reads a whole branch.
-            let unit = Int64(space == .account ? TransactionService.partitions : 1)
-            return keys.flatMap { scans(of: Array($0 / unit * unit..<$0 / unit * unit + unit), in: space) }
-        }.map { scan in
-            // As a scan it would replace the final read, and hide the writes that the servers have lost.
-            TransactionPlan(kind: scan.kind, steps: scan.steps, isLastCheck: true)
-        }
+        rewrittenKeys(options).flatMap { space, keys in keys.map { read(of: $0, in: space) } }
+    }
+
+    /// As a scan it would replace the final read, and hide the writes that the servers have lost.
+    static func read(of key: Int64, in space: KeySpace) -> TransactionPlan {
+        // An audit reads a whole branch.
+        let unit = Int64(space == .account ? TransactionService.partitions : 1)
+        let scan = scans(of: Array(key / unit * unit..<key / unit * unit + unit), in: space)[0]
+        return TransactionPlan(kind: scan.kind, steps: scan.steps, isLastCheck: true)
     }
 
     package static func rewrite(at place: Int, serial: Int, users: Int, options: WorkloadOptions) -> TransactionPlan {

@@ -68,6 +68,7 @@ package final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind 
         case .stake(let fault): for session in sessions(first: true) { session.stake(before: fault) }
         case .beginBlackout: for session in sessions { session.beginBlackout() }
         case .writeInBlackout(let role): for session in sessions(first: true) { session.writeInBlackout(role) }
+        case .witnessWrites(let delay): for session in sessions(first: true) { session.witnessWrites(after: delay) }
         case .endBlackout: for session in sessions { session.endBlackout() }
         case .strike(let text): for session in sessions { session.strike(try Fault(parsing: text)) }
         case .beginPeriod(let text): for session in sessions { session.beginPeriod(since: text) }

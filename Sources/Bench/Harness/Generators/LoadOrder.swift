@@ -15,6 +15,7 @@ package enum LoadOrder: Sendable, Codable {
     /// The next three are for the time in which all nodes are about to lose power.
     case beginBlackout
     case writeInBlackout(BlackoutRole)
+    case witnessWrites(afterNanoseconds: UInt64)
     case endBlackout
     /// A fault, as text.
     case strike(String)

@@ -30,5 +30,7 @@ extension TrialLoad: BlackoutLoad {
 
     var writeProgress: BlackoutProgress? { status().blackoutProgress }
 
+    func witnessWrites(after delay: UInt64) { ask(.witnessWrites(afterNanoseconds: delay), parts: 1) }
+
     func releaseUsers() { ask(.endBlackout) }
 }

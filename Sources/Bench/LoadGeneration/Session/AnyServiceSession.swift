@@ -13,6 +13,10 @@ protocol AnyServiceSession: AnyObject {
     var latestTries: WaveOfTries { get }
     /// Whether the final reads cover all that a ``Blackout`` may write.
     var readsWritesOfBlackout: Bool { get }
+    /// Whether the users' own writes are ``WitnessedOperation``s.
+    var hasWitnesses: Bool { get }
+    /// Sends operations of the service that go only into the history, by clients that aren't busy if possible.
+    func sendBesideLoad(_ operations: [Any], avoiding busy: Set<Int>)
     /// Nil unless this generator sends second tries to several nodes.
     var raceReach: RaceReach? { get }
     /// Sends the second tries through the session's ``RivalClients``.

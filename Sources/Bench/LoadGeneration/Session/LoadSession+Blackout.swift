@@ -25,6 +25,8 @@ package struct BlackoutWrites: Sendable, Codable {
     package var fewestAnswers = 1
     /// Whether ``BlackoutRole/rival`` is possible.
     package var hasRivals = false
+    /// Whether requests can be aimed at one that isn't durable yet.
+    package var hasWitnesses = false
     /// Whether one may change several keys, and so be half done at several nodes.
     package var spansKeys = false
     /// When the users' latest writes before it were sent and answered.
@@ -53,6 +55,8 @@ struct Blackout {
     var wantedUsers = 0
     /// By user, whether the operation that is under way writes.
     var running: [Int: Bool] = [:]
+    /// By user, a read that would reveal the write that is under way. It outlasts the step.
+    var witnesses: [Int: Any] = [:]
 
     mutating func begin(_ role: BlackoutRole) {
         self.role = role
@@ -81,6 +85,7 @@ extension LoadSession {
         var writes = BlackoutWrites(kinds: ["a write"])
         if plan.clients * plan.inFlight == 1 { writes.widest = 0 }
         writes.spansKeys = true
+        writes.hasWitnesses = service.hasWitnesses
         writes.areRead = service.readsWritesOfBlackout
         return writes
     }
@@ -107,7 +112,7 @@ extension LoadSession {
         }
     }
 
-    private func letUsersWrite(_ role: BlackoutRole) {
+    func letUsersWrite(_ role: BlackoutRole) {
         guard case .overlapping(let most) = role, let held = blackout?.held else {
             blackout?.begin(role)
             blackout?.wantedUsers = 1
@@ -137,10 +142,12 @@ extension LoadSession {
         }
         blackout?.wantedUsers -= 1
         blackout?.running[user] = writes
+        blackout?.witnesses[user] = (operation as? any WitnessedOperation)?.witness
         return false
     }
 
     func noteEndInBlackout(of user: Int, _ ending: Ending) {
+        blackout?.witnesses[user] = nil
         guard let writes = blackout?.running.removeValue(forKey: user) else { return }
         if writes, case .answered = ending {
             blackout?.progress?.note(.written(marker: nil))

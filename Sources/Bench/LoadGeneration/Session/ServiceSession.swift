@@ -305,6 +305,12 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
 
     var readsWritesOfBlackout: Bool { !mustReadAllKeys || plan.workload.keyCount <= BlackoutWrites.mostKeys }
 
+    var hasWitnesses: Bool { Operation.self is any WitnessedOperation.Type }
+
+    func sendBesideLoad(_ operations: [Any], avoiding busy: Set<Int>) {
+        side?.send(operations.compactMap { $0 as? Operation }, avoiding: busy)
+    }
+
     private var readsAfterBlackout: [Operation] {
         mustReadAllKeys && readsWritesOfBlackout ? ProvidedService.Source.pins(options: plan.workload) : []
     }

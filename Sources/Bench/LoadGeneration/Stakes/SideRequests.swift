@@ -138,6 +138,14 @@ final class SideRequests<ProvidedService: Service> {
         }
     }
 
+    /// Gives each operation a client of its own, as long as some are neither busy nor used for other side requests.
+    func send(_ operations: [Operation], avoiding busy: Set<Int>) {
+        let all = Array(0..<session.share.clients.count)
+        let used = busy.union(underWay.values.map(\.client))
+        let clients = all.filter { !used.contains($0) } + all.filter(used.contains)
+        for (operation, client) in zip(operations, clients) { send(operation, by: client) { _, _ in } }
+    }
+
     private func send(_ operation: Operation, by client: Int, then: @escaping (Answer, UInt64) -> Void) {
         guard !isClosed else { return }
         let now = MonotonicClock.now()

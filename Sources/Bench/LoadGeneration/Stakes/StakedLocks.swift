@@ -90,6 +90,9 @@ final class StakedLocks: Stakes {
         return 0
     }
 
+    /// None: a grant that is lost with the power has only kept a rival waiting.
+    func takeExposedWrites() -> [(write: Any, witnesses: [Any])] { [] }
+
     /// Only a few locks can be staked at a time, so earlier ones of a blackout are released.
     private func takeOrWithdraw(then done: @escaping (BlackoutOutcome) -> Void) {
         if ofBlackout.last?.isWanted == true { clientOfBlackout += 1 }

@@ -108,6 +108,7 @@ final class StakedWrites<Operation>: Stakes {
     var blackoutWrites: BlackoutWrites? {
         var writes = BlackoutWrites(kinds: series(seriesCount).map { $0.kind })
         writes.hasRivals = true
+        writes.hasWitnesses = true
         let fewTurns = 16
         guard !writes.kinds.isEmpty, seriesOfBlackouts + 2 * fewTurns <= Self.mostOfBlackouts else { return nil }
         if 2 * seriesOfBlackouts > Self.mostOfBlackouts {
@@ -174,6 +175,15 @@ final class StakedWrites<Operation>: Stakes {
             done(.written(marker: next.marker))
         }
         return rest.startIndex
+    }
+
+    /// The next write of each series. None becomes durable, so none hides the loss of an earlier one.
+    func takeExposedWrites() -> [(write: Any, witnesses: [Any])] {
+        let next = isSettled ? [] : (due + later).compactMap(\.first)
+        due = []
+        later = []
+        placed += next
+        return next.map { ($0.write, [$0.read, $0.contender].compactMap { $0 }) }
     }
 
     func isPlacing(at now: UInt64) -> Bool { now < deadline }

@@ -13,6 +13,9 @@ protocol Stakes: AnyObject {
     /// - Returns: the position of its kind in ``blackoutWrites``.
     func placeMore(_ role: BlackoutRole, then done: @escaping (BlackoutOutcome) -> Void) -> Int
 
+    /// Writes for the time in which no sync passes, each with the requests that would reveal it.
+    func takeExposedWrites() -> [(write: Any, witnesses: [Any])]
+
     /// May stake something that a checkpoint or a finished log has to keep until a loss of power.
     func placeEarly(at now: UInt64)
 

@@ -13,10 +13,12 @@ package struct StakedWrite<Operation> {
     package let marker: String?
     /// The place in its series of the one write that gives its key the state that it needs; nil if a new key will do.
     package let precursor: Int?
+    /// A request that is refused once the write has taken effect, and wasn't before; nil if the load has none.
+    package let contender: Operation?
 
     package init(
         write: Operation, read: Operation, removal: Operation, shellCommand: String, kind: String, marker: String?,
-        precursor: Int?
+        precursor: Int?, contender: Operation?
     ) {
         self.write = write
         self.read = read
@@ -25,12 +27,13 @@ package struct StakedWrite<Operation> {
         self.kind = kind
         self.marker = marker
         self.precursor = precursor
+        self.contender = contender
     }
 
     package func map<Other>(_ convert: (Operation) -> Other) -> StakedWrite<Other> {
         StakedWrite<Other>(
             write: convert(write), read: convert(read), removal: convert(removal), shellCommand: shellCommand,
-            kind: kind, marker: marker, precursor: precursor)
+            kind: kind, marker: marker, precursor: precursor, contender: contender.map(convert))
     }
 }
 
@@ -90,6 +93,12 @@ package protocol MixedOperation {
 
 extension MixedOperation {
     package var alwaysWrites: Bool { writes }
+}
+
+/// An operation whose writes a read can reveal.
+package protocol WitnessedOperation {
+    /// Such a read; nil if it writes nothing.
+    var witness: Self? { get }
 }
 
 /// A write that shows only in a sum, where a write without an answer could make up for its loss.

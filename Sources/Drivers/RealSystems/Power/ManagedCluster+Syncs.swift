@@ -23,6 +23,11 @@ extension ManagedCluster {
         var follower = WriteFollower(
             cluster: self, power: power, load: load, struck: struck, mapped: files.flatMap(\.mapped))
         power.note(try follower.follow(writes), at: struck)
+        if writes.hasWitnesses {
+            load.witnessWrites(after: power.stepNanoseconds)
+            let patience = Patience(nanoseconds: 3 * power.stepNanoseconds / 2, isCancelled: isCancelled)
+            while !patience.isOver { Pause.milliseconds(5) }
+        }
         return files
     }
 
