@@ -16,7 +16,7 @@ struct BatchSeriesTests {
     private func series(showsMarkers: Bool = true, seeksMarkers: Bool = true) -> BatchSeries {
         var writes = BlackoutWrites(kinds: ["a put"])
         writes.fewestAnswers = 5
-        var series = BatchSeries(writes, members: 3, seeksMarkers: seeksMarkers)
+        var series = BatchSeries(writes, members: 3, cleared: seeksMarkers ? [] : [.missingMarker])
         series.singles.writes = [[0, 1], [0, 2]].map { write(syncedOn: $0, foundOn: showsMarkers ? $0 : []) }
         return series
     }
@@ -51,7 +51,7 @@ struct BatchSeriesTests {
     func rival() {
         var writes = BlackoutWrites(kinds: ["a put"])
         writes.hasRivals = true
-        var series = BatchSeries(writes, members: 1, seeksMarkers: true)
+        var series = BatchSeries(writes, members: 1, cleared: [])
         var roles: [BlackoutRole] = []
         while !series.isFinished {
             roles.append(series.takeRole())

@@ -2,34 +2,70 @@ import Testing
 
 @testable import RealSystems
 
-@Suite("Losses of power between the syncs of a write")
-struct SyncCutsTests {
-    private func writes(_ passes: [[Int: Int]], kind: Int = 0) -> [FollowedWrite] {
-        passes.map {
-            var write = FollowedWrite(kind: kind, rotation: 0, [:])
-            write.passes = $0
-            return write
-        }
+@Suite("The gaps between the syncs of a write")
+struct SyncGapsTests {
+    private static let batch = FollowedWrite.batchKind
+
+    private func stall(after syncs: Int, before file: String = "$DATA/log") -> SyncProgress {
+        SyncProgress(passed: [0: Array(repeating: ["$DATA/log"], count: syncs)], waiting: [0: [file]])
     }
 
-    @Test("replicas and work in the background need none")
-    func oneSync() {
-        #expect(SyncCuts(writes([[0: 3, 1: 1], [1: 3, 2: 3]]), spansKeys: false) == nil)
-        #expect(SyncCuts(writes([[0: 1], [0: 2], [0: 1], [0: 1]]), spansKeys: true) == nil)
+    private func note(gaps count: Int, in kind: Int, _ gaps: inout SyncGaps) {
+        gaps.note(stall: stall(after: count), in: kind)
+        gaps.note(answerAfter: stall(after: count + 1), in: kind)
     }
 
-    @Test("they strike the kind with the most syncs, at most four times")
-    func kind() {
-        let cuts = SyncCuts(writes([[0: 2]]) + writes([[0: 9]], kind: 2) + writes([[0: 1]], kind: 1), spansKeys: false)
-        #expect(cuts?.kind == 2 && cuts?.neededLosses == 4)
+    @Test("a stall counts only if an answered write has taken as many syncs")
+    func unanswered() {
+        var gaps = SyncGaps()
+        gaps.note(stall: stall(after: 3), in: 0)
+        #expect(gaps.all.isEmpty)
+        gaps.note(answerAfter: stall(after: 2), in: 0)
+        #expect(gaps.all == [SyncGap(kind: 0, syncs: 1)])
     }
 
-    @Test("a transaction gets one in each gap, also between members")
-    func gaps() throws {
-        var cuts = try #require(SyncCuts(writes([[0: 2, 1: 1]]), spansKeys: true))
-        #expect(cuts.allowsSync(of: 1, after: [0: 1]) && !cuts.allowsSync(of: 0, after: [0: 1, 1: 1]))
-        cuts.noteLoss()
-        #expect(cuts.allowsSync(of: 0, after: [:]) && !cuts.allowsSync(of: 1, after: [0: 1]))
-        #expect(cuts.neededLosses == 1)
+    @Test("each kind gets a loss in each gap, and an old key stands for a new one")
+    func kinds() {
+        var gaps = SyncGaps()
+        for (kind, syncs) in [(0, 2), (1, 2), (2, 1)] { note(gaps: syncs, in: kind, &gaps) }
+        #expect(gaps.all.map { [$0.kind, $0.syncs] } == [[1, 2], [1, 1], [2, 1]])
+        #expect(gaps.wanted(in: 2)?.syncs == 2 && gaps.wanted(in: 3)?.syncs == 1)
+    }
+
+    @Test("a write gets at most four")
+    func deepest() {
+        var gaps = SyncGaps()
+        note(gaps: 9, in: 0, &gaps)
+        #expect(gaps.all.count == 4 && gaps.wanted(in: 0) == nil)
+    }
+
+    @Test("a batch needs a loss only beyond the gaps of its writes", arguments: [0, 1, 2])
+    func beyondSingles(ofSingles: Int) {
+        var gaps = SyncGaps()
+        note(gaps: ofSingles, in: 0, &gaps)
+        gaps.note(stall: stall(after: 2), in: Self.batch)
+        #expect(gaps.all.filter { $0.kind == Self.batch }.map(\.syncs) == (ofSingles < 2 ? [ofSingles + 1] : []))
+        #expect((gaps.wanted(in: Self.batch) == nil) == (ofSingles < 2))
+    }
+
+    @Test("a file that is synced between writes makes none, unless each write needs it", arguments: [true, false])
+    func background(isNeeded: Bool) {
+        var gaps = SyncGaps()
+        gaps.note(FollowedWrite(kind: 0, rotation: 0, [0: .init(synced: isNeeded ? ["/log", "/db"] : ["/log"])]))
+        gaps.note(stall: stall(after: 1, before: "$DATA/db"), in: 1)
+        gaps.note(answerAfter: stall(after: 2), in: 1)
+        #expect(gaps.all.count == 1)
+        gaps.note(idleSyncsOf: ["$DATA/db", "$DATA/log"])
+        #expect(gaps.all.count == (isNeeded ? 1 : 0))
+    }
+
+    @Test(
+        "another member's sync counts only if a write spans keys", arguments: [true, false],
+        [0, FollowedWrite.batchKind])
+    func members(spansKeys: Bool, kind: Int) {
+        var gaps = SyncGaps()
+        gaps.spansKeys = spansKeys
+        let progress = SyncProgress(passed: [0: [["$DATA/log"]]], waiting: [1: ["$DATA/log"]])
+        #expect(gaps.ends(SyncGap(kind: kind, syncs: 1), member: 1, progress) == (spansKeys && kind == 0))
     }
 }

@@ -3,6 +3,9 @@ import UserText
 
 /// Plans the batches of a ``WriteTrail``, and tells which answer should end it. A batch goes out during a write's sync.
 struct BatchSeries {
+    /// A sign that a batch is less durable than single writes. A sound store may show it too, so it ends only one trail.
+    enum Suspicion { case missingMarker, missingSync, abandonedLog, fewCopies }
+
     var singles = SingleWrites()
     /// The batches that got enough answers.
     private(set) var count = 0
@@ -10,25 +13,25 @@ struct BatchSeries {
     private var suspect: Int?
     /// What a batch has shown at some members, while the others may hide its loss.
     private(set) var objection: String?
-    /// Whether it has ended at an answer whose marker was missing.
-    private(set) var hasMissedMarker = false
+    /// The reason for which it has ended the trail.
+    private(set) var suspicion: Suspicion?
     /// Whether a batch is still to be a ``BlackoutRole/rival``, and whether the latest is one.
     private var wantsRival: Bool
     private var isRival = false
     private let writes: BlackoutWrites
     private let members: Int
-    /// False once a loss has tested a missing marker. A store may compress only its batches.
-    private let seeksMarkers: Bool
+    /// Those that an earlier loss has tested.
+    private let cleared: Set<Suspicion>
 
-    init(_ writes: BlackoutWrites, members: Int, seeksMarkers: Bool) {
+    init(_ writes: BlackoutWrites, members: Int, cleared: Set<Suspicion>) {
         self.writes = writes
         self.members = members
-        self.seeksMarkers = seeksMarkers
+        self.cleared = cleared
         wantsRival = writes.hasRivals
     }
 
     /// Whether each answer of a batch is held against the disks' contents.
-    var followsMarkers: Bool { seeksMarkers && singles.fewestHolders > 0 }
+    var followsMarkers: Bool { !cleared.contains(.missingMarker) && singles.fewestHolders > 0 }
 
     /// Each member syncs first once.
     var isFinished: Bool { writes.widest == 0 || count >= max(3, min(members, 9), suspect.map { $0 + 4 } ?? 0) }
@@ -53,14 +56,15 @@ struct BatchSeries {
 
     /// Takes the disks at new answers. The trail ends if those have less than each single write.
     mutating func ends(at answers: FollowedWrite, areFirst: Bool) -> Bool {
-        guard followsMarkers, singles.lacksMarker(answers) else { return areFirst && singles.lacksSyncs(answers) }
-        hasMissedMarker = true
+        guard followsMarkers, singles.lacksMarker(answers) else {
+            return areFirst && singles.lacksSyncs(answers) && ends(for: .missingSync)
+        }
         let usual = singles.fewestHolders
         if let copies = answers.holders.map(\.count).min(), (1..<usual).contains(copies) {
             objection =
                 "single writes were on at least \(usual) disks when answered, but one in a batch was on \(copies)"
         }
-        return true
+        return ends(for: .missingMarker)
     }
 
     /// Takes the disks after the last answer. The trail ends if the batch has left a log unsynced.
@@ -68,14 +72,20 @@ struct BatchSeries {
         if !isRival, progress.answers >= min(width, writes.fewestAnswers) { count += 1 }
         let abandoned = singles.abandonedLogs(of: batch)
         guard let log = abandoned.min(by: { ($0.member, $0.name) < ($1.member, $1.name) }) else {
-            return progress.open == 0 && suspect == nil && singles.hasTooFewCopies(batch)
+            return progress.open == 0 && suspect == nil && singles.hasTooFewCopies(batch) && ends(for: .fewCopies)
         }
-        guard members > 1 else { return true }
+        guard members > 1 else { return ends(for: .abandonedLog) }
         guard suspect != nil || 2 * Set(abandoned.map(\.member)).count > members else {
             suspect = count
             return false
         }
         objection = "node \(log.member) syncs \(Printable.line(log.name)) for single writes, but not for each batch"
+        return true
+    }
+
+    private mutating func ends(for reason: Suspicion) -> Bool {
+        guard !cleared.contains(reason) else { return false }
+        suspicion = reason
         return true
     }
 }

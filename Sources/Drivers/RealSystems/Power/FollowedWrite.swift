@@ -28,8 +28,6 @@ struct FollowedWrite {
     static let batchKind = -1
 
     let kind: Int
-    /// By member, how often its syncs were passed before the answer.
-    var passes: [Int: Int] = [:]
     /// The position of the member that could sync first; nil if all could sync at once.
     let rotation: Int?
     /// The most bytes by which the synced files of a member have grown.

@@ -92,6 +92,12 @@ final class PowerSupply: CallWatcher {
         return members.filter { held[$0]?.syncs.isEmpty == false }
     }
 
+    /// The same, each with the names of its files.
+    func waitingFiles(among members: [Int]) -> [Int: Set<String>] {
+        let held = state.value.withholdings.filter { members.contains($0.key) && !$0.value.syncs.isEmpty }
+        return held.mapValues(\.waitingFiles)
+    }
+
     func takeImagedSyncs(of member: Int) -> [HeldCall] {
         var calls: [HeldCall] = []
         state.update {

@@ -4,11 +4,18 @@ import UserText
 /// What the losses of power of all members have shown in one trial.
 struct SyncEvidence {
     /// What the next loss has to test, once the single writes have left no doubt.
-    enum Errand { case batch, cut }
+    enum Errand: Equatable {
+        case batch
+        case cut(SyncGap)
+
+        var gap: SyncGap? { if case .cut(let gap) = self { gap } else { nil } }
+    }
 
     /// The time of a further loss, for advice.
     var nextTime = "30s"
-    private(set) var cuts: SyncCuts?
+    private(set) var gaps = SyncGaps()
+    /// The gaps that a loss has tested, or that didn't come again.
+    private var settledGaps: Set<SyncGap> = []
     private(set) var losses = 0
     private(set) var writes = 0
     /// Whether a loss has come right after an answer, and after enough writes of each kind.
@@ -19,7 +26,7 @@ struct SyncEvidence {
     private(set) var unsyncedKind: String?
     private(set) var lateFile: String?
     private(set) var areBatchesTested = false
-    private(set) var hasMissedMarker = false
+    private(set) var clearedSuspicions: Set<BatchSeries.Suspicion> = []
     /// See ``BatchSeries/objection``.
     private var objection: String?
     private var areWritesRead = true
@@ -27,22 +34,22 @@ struct SyncEvidence {
     var errand: Errand? {
         guard isComplete, untested.isEmpty else { return nil }
         guard areBatchesTested else { return .batch }
-        return cuts?.neededLosses ?? 0 > 0 ? .cut : nil
+        return openGaps.first.map(Errand.cut)
     }
 
+    private var openGaps: [SyncGap] { gaps.all.filter { !settledGaps.contains($0) } }
+
     mutating func add(_ trail: WriteTrail) {
+        if let gap = errand?.gap, trail.isCut || trail.hasMissedGap { settledGaps.insert(gap) }
+        gaps = trail.gaps
         losses += 1
         lateFile = lateFile ?? trail.lateFile
         objection = objection ?? trail.batches.objection
         if trail.testsBatch { areBatchesTested = true }
-        if trail.isCut { cuts?.noteLoss() }
-        if trail.batches.hasMissedMarker { hasMissedMarker = true }
+        if let suspicion = trail.batches.suspicion { clearedSuspicions.insert(suspicion) }
         areWritesRead = trail.writes.areRead
         writes += trail.count
-        if trail.isComplete, !isComplete {
-            isComplete = true
-            cuts = SyncCuts(trail.batches.singles.writes, spansKeys: trail.writes.spansKeys)
-        }
+        if trail.isComplete { isComplete = true }
         tested.formUnion(trail.testedDoubts)
         untested = trail.lastingDoubts.subtracting(tested)
         unsyncedKind = trail.unsyncedKind ?? unsyncedKind
@@ -62,17 +69,18 @@ struct SyncEvidence {
             return
                 "the loss of power tested only a late sync of $DATA\(Printable.line(lateFile)); add another 'power-off all'"
         }
-        guard isComplete else {
-            return "too few writes were answered just before all nodes lost power, so their syncs weren't tested"
-        }
         let more = neededLosses == 1 ? "another fault" : "\(neededLosses) more faults"
         let advice = "add \(more) like '\(nextTime) power-off all for 1s'"
+        guard isComplete else {
+            return "too few writes were answered just before all nodes lost power to test their syncs; \(advice)"
+        }
         if let first = untested.map(\.description).min() {
             return "\(first); to test whether that loses data, \(advice)"
         }
         if errand == .batch { return "no write was lost so far; to test a batch of writes, \(advice)" }
-        guard errand == .cut, let cuts else { return nil }
-        return "a write takes \(cuts.syncs) syncs; to test a loss of power between them, \(advice)"
+        guard let open = errand?.gap else { return nil }
+        let subject = open.kind == FollowedWrite.batchKind ? "a batch of writes" : "a write"
+        return "\(subject) takes several syncs; to test a loss of power between them, \(advice)"
     }
 
     /// One loss tests all files that a kind of write leaves unsynced.
@@ -80,6 +88,6 @@ struct SyncEvidence {
         let kinds = untested.map { doubt -> String? in
             if case .unsynced(let kind, _) = doubt { kind } else { nil }
         }
-        return Set(kinds).count + (areBatchesTested ? 0 : 1) + (cuts?.neededLosses ?? 0)
+        return max(1, Set(kinds).count + (areBatchesTested ? 0 : 1) + openGaps.count)
     }
 }

@@ -8,8 +8,7 @@ struct SyncTurns {
     private let gapNanoseconds: UInt64
     /// By member, the syncs of its present turn. Its further ones pass at once.
     private var passes: [Int: Int] = [:]
-    /// The same for all turns.
-    private(set) var allPasses: [Int: Int] = [:]
+    private var hasPassed = false
     /// The time of the latest pass.
     private(set) var latest: UInt64
     private var hasSeenSync = false
@@ -27,12 +26,12 @@ struct SyncTurns {
         guard let first = order.first(where: waiting.contains) else { return nil }
         if !hasSeenSync { (hasSeenSync, latest) = (true, now) }
         if let known = waiting.first(where: passes.keys.contains) { return known }
-        let isDue = now >= latest + gapNanoseconds || (allPasses.isEmpty && first == order[0])
+        let isDue = now >= latest + gapNanoseconds || (!hasPassed && first == order[0])
         return isDue ? first : nil
     }
 
     mutating func notePass(of member: Int, at now: UInt64) {
-        allPasses[member, default: 0] += 1
+        hasPassed = true
         latest = now
         passes[member, default: 0] += 1
         guard passes[member] == syncsPerTurn else { return }

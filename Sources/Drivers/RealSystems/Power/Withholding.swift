@@ -56,6 +56,14 @@ struct Withholding: Sendable {
         return late.flatMap { image?.copied[$0]?.path }
     }
 
+    /// The names of the files whose syncs wait. That of the folder stands for any other sync.
+    var waitingFiles: Set<String> {
+        let paths = syncs.flatMap { _, data in
+            data.isAll ? [""] : data.files.union(data.parts.keys).map { image?.copied[$0]?.path ?? "" }
+        }
+        return Set(paths.map { FollowedWrite.File($0, of: 0).name })
+    }
+
     /// Holds each call but an ordinary open. Writes to a file that is opened with `O_DSYNC` would need no further call.
     mutating func take(_ call: HeldCall) -> Bool {
         if let passed = repeats.removeValue(forKey: call.facts.thread), call.repeats(passed) { return false }

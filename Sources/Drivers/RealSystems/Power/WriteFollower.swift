@@ -13,7 +13,7 @@ struct WriteFollower {
         let path: String
     }
 
-    /// Ends the trail within a write that asks for a sync beyond its ``SyncCuts``.
+    /// Ends the trail within a write or a batch, at the ``SyncGap`` that it is to test.
     private struct Cut: Error {}
 
     let cluster: ManagedCluster
@@ -30,6 +30,12 @@ struct WriteFollower {
     var unheldFiles: [String] = []
     /// The latest single write, if no disk had its marker.
     var unfound: (kind: Int, markers: [String])?
+    /// The time for which syncs were held to find a ``SyncGap``.
+    var stalledNanoseconds: UInt64 = 0
+    /// The syncs since the latest write began, or since the latest answer.
+    var syncs = SyncProgress()
+    /// Whether the members may still work on earlier writes, whose syncs would look like the next one's.
+    var hasBacklog = true
 
     mutating func follow(_ writes: BlackoutWrites) throws -> WriteTrail {
         var trail = WriteTrail(writes, members: struck.count, after: power.state.value.evidence, seed: power.seed)
@@ -49,7 +55,8 @@ struct WriteFollower {
         var start = MonotonicClock.now()
         var savedWrites = 0
         while savedWrites < 3, var write = try followOne(in: &trail) {
-            let timeShare = Double(MonotonicClock.now() - start) / Double(9 * power.stepNanoseconds)
+            let time = MonotonicClock.now() - min(MonotonicClock.now(), start + stalledNanoseconds)
+            let timeShare = Double(time) / Double(9 * power.stepNanoseconds)
             if trail.goesOn(after: write, timeShare: timeShare) {
                 guard let (role, rotation) = trail.takeBatch() else { continue }
                 let batchStart = MonotonicClock.now()
@@ -89,22 +96,28 @@ struct WriteFollower {
     private mutating func followOne(in trail: inout WriteTrail) throws -> FollowedWrite? {
         let patience = patience(steps: 30)
         while !patience.isOver {
-            try letCatchUp()
+            try letCatchUp(in: &trail)
             let marks = markFolders()
+            let stalledEarlier = stalledNanoseconds
             let kind = load.write(.alone)
             let rotation = trail.rotation(for: kind)
             var turns = turns(from: rotation ?? 0)
-            guard let progress = try passSyncs(in: &turns, within: trail.cuts(for: kind), patience),
+            guard let progress = try passSyncs(of: kind, in: &turns, &trail, patience),
                 !progress.isImpossible
             else { return nil }
             if progress.open > 0, power.blocksWrite(among: struck) { return nil }
+            let wasClear = !hasBacklog
+            hasBacklog = progress.answers == 0
             guard progress.answers > 0 else { continue }
+            if wasClear { trail.gaps.note(answerAfter: syncs, in: kind) }
             answerTimes.append(MonotonicClock.now() - turns.latest)
             answeredAt = SyncLedger.now
             let changes = changes(since: marks)
             if let path = changes.values.compactMap(\.keptFile).min() { unheldFiles.append(path) }
-            var answered = write(kind: kind, rotation: rotation, changes, seeking: progress.markers)
-            answered.passes = turns.allPasses
+            // A stall lets all members sync, whatever their order.
+            let hasStalled = stalledNanoseconds > stalledEarlier
+            let answered = write(kind: kind, rotation: hasStalled ? nil : rotation, changes, seeking: progress.markers)
+            if hasStalled { awaitBackgroundWork() }
             if let unfound,
                 !write(kind: kind, rotation: rotation, changes, seeking: unfound.markers).holders.contains([])
             {
@@ -116,11 +129,20 @@ struct WriteFollower {
         return nil
     }
 
+    /// A timer's sync may have caused a stall. It then comes again without a write.
+    private mutating func awaitBackgroundWork() {
+        let start = MonotonicClock.now()
+        let patience = patience(steps: 1)
+        while !patience.isOver, power.waitingMembers(among: struck).isEmpty { Pause.milliseconds(2) }
+        stalledNanoseconds += MonotonicClock.now() - start
+    }
+
     /// Returns the state of the disks if the trail ends with these writes.
     private mutating func followBatch(_ role: BlackoutRole, rotation: Int, in trail: inout WriteTrail) throws
         -> FollowedWrite?
     {
-        try letCatchUp()
+        try letCatchUp(in: &trail)
+        defer { hasBacklog = true }
         let earlier = markFolders()
         guard let marks = try beginBatch(role) else {
             guard load.writeProgress?.answers == 1 else { return nil }
@@ -135,7 +157,9 @@ struct WriteFollower {
         let patience = patience(steps: 30)
         var seen = 0
         var seenMarkers = 0
-        while let progress = try passSyncs(in: &turns, beyond: seen, patience), progress.answers > 0 {
+        while let progress = try passSyncs(of: FollowedWrite.batchKind, in: &turns, beyond: seen, &trail, patience),
+            progress.answers > 0
+        {
             guard progress.answers > seen else {
                 return try endBatch(since: marks, rotation: rotation, progress, in: &trail)
             }
@@ -163,7 +187,7 @@ struct WriteFollower {
             last = write(kind: FollowedWrite.batchKind, rotation: rotation, changes(since: marks))
         }
         guard trail.goesOn(afterBatch: last, progress) else { return last }
-        try letCatchUp(rounds: trail.writes.widest)
+        try letCatchUp(in: &trail, rounds: trail.writes.widest)
         return nil
     }
 
@@ -212,11 +236,12 @@ struct WriteFollower {
     }
 
     /// The members' work on earlier writes must not count for the next one.
-    private func letCatchUp(rounds: Int = 4) throws {
+    private func letCatchUp(in trail: inout WriteTrail, rounds: Int = 4) throws {
         for _ in 0..<rounds {
-            let waiting = power.waitingMembers(among: struck)
+            let waiting = power.waitingFiles(among: struck)
             if waiting.isEmpty { break }
-            for member in waiting { try pass(member) }
+            trail.gaps.note(idleSyncsOf: Set(waiting.values.joined()))
+            for member in waiting.keys.sorted() { try pass(member) }
             Pause.milliseconds(2)
         }
     }
@@ -246,25 +271,41 @@ struct WriteFollower {
     }
 
     /// Returns at a further answer, when all writes have ended, or when nothing has happened for long, as at a paused member.
-    private func passSyncs(
-        in turns: inout SyncTurns, beyond answers: Int = 0, within cuts: SyncCuts? = nil, _ patience: Patience
-    ) throws
-        -> BlackoutProgress?
-    {
+    private mutating func passSyncs(
+        of kind: Int, in turns: inout SyncTurns, beyond answers: Int = 0, _ trail: inout WriteTrail,
+        _ patience: Patience
+    ) throws -> BlackoutProgress? {
+        syncs = SyncProgress()
+        // Only the first sync of a batch's leading write has passed.
+        if kind == FollowedWrite.batchKind, answers == 0 {
+            for member in struck { syncs.leftovers[member] = trail.gaps.depthOfSingles }
+        }
+        var open = load.writeProgress?.open
         while !patience.isOver, !turns.isIdle(at: MonotonicClock.now()) {
             Pause.milliseconds(1)
             // In this order, a sync that follows the answer isn't passed.
-            let waiting = power.waitingMembers(among: turns.order)
+            syncs.waiting = power.waitingFiles(among: struck)
             guard let progress = load.writeProgress else { return nil }
             guard progress.open > 0, progress.answers == answers else { return progress }
-            let allowed = waiting.filter { cuts?.allowsSync(of: $0, after: turns.allPasses) ?? true }
-            if allowed.isEmpty, !waiting.isEmpty, MonotonicClock.now() > turns.latest + 2 * power.stepNanoseconds {
-                throw Cut()
+            // The syncs so far may have been those of a write that has failed.
+            if progress.open != open { syncs.passed = [:] }
+            open = progress.open
+            let allowed = syncs.waiting.keys.sorted().filter { hasBacklog || !trail.holdsSync(of: $0, in: kind, syncs) }
+            if allowed.isEmpty, !syncs.waiting.isEmpty, MonotonicClock.now() > turns.latest + stallNanoseconds {
+                guard !trail.seeksCut else { throw Cut() }
+                trail.gaps.note(stall: syncs, in: kind)
+                stalledNanoseconds += stallNanoseconds
             }
             guard let member = turns.next(among: allowed, at: MonotonicClock.now()) else { continue }
             try pass(member)
             turns.notePass(of: member, at: MonotonicClock.now())
+            syncs.notePass(of: member)
         }
         return load.writeProgress
+    }
+
+    /// The time after a sync in which an answer would have come, if it needed no other.
+    private var stallNanoseconds: UInt64 {
+        power.stepNanoseconds + 4 * min(usualAnswerTime ?? 0, power.stepNanoseconds)
     }
 }

@@ -43,6 +43,7 @@ struct WriteTrail {
     private static let longest = 10.0
     /// A write without a value should add at least a key and a header to its files.
     private static let leastGrowth = 16
+    private static let mostBatchesForGap = 8
 
     let writes: BlackoutWrites
     private let members: Int
@@ -62,7 +63,9 @@ struct WriteTrail {
     private var hasEndedInBatch = false
     /// Whether its time or its writes have run out.
     private var isLate = false
-    /// Whether it has ended between two syncs of a write.
+    /// Those of earlier trails too.
+    var gaps: SyncGaps
+    /// Whether it has ended at the gap that it was to test.
     var isCut = false
     /// The kinds of write whose marker has reached the disks only with the next write.
     var bufferedKinds: Set<Int> = []
@@ -73,7 +76,9 @@ struct WriteTrail {
         self.writes = writes
         self.members = members
         self.earlier = earlier
-        batches = BatchSeries(writes, members: members, seeksMarkers: !earlier.hasMissedMarker)
+        batches = BatchSeries(writes, members: members, cleared: earlier.clearedSuspicions)
+        gaps = earlier.gaps
+        gaps.spansKeys = writes.spansKeys
         favouredKind = (Int(seed % UInt64(writes.kinds.count)) + earlier.losses) % writes.kinds.count
     }
 
@@ -92,6 +97,7 @@ struct WriteTrail {
     /// - Parameter timeShare: how much of the usual time for all writes has passed.
     mutating func goesOn(after write: FollowedWrite, timeShare: Double) -> Bool {
         append(write)
+        gaps.note(write)
         if earlier.errand == nil { batches.singles.writes.append(write) }
         let isForced = write.synced.isEmpty || isLate
         isLate = count >= writes.most || timeShare >= Self.longest
@@ -104,7 +110,7 @@ struct WriteTrail {
     private mutating func isReady(timeShare: Double) -> Bool {
         switch earlier.errand {
         case .batch: batches.isFinished
-        case .cut: false
+        case .cut: batches.count >= Self.mostBatchesForGap
         case nil:
             isSurveyed && batches.isFinished && !batches.singles.lacksShard(among: members)
                 && endsByChoice(timeShare: timeShare)
@@ -116,15 +122,28 @@ struct WriteTrail {
         return earlier.errand == .batch || isOrdinary(count - 1, among: ranks(testing: []))
     }
 
-    /// Limits the syncs of the next write; nil if that is to be answered.
-    func cuts(for kind: Int) -> SyncCuts? {
-        earlier.errand == .cut && count > 0 && earlier.cuts?.kind == kind ? earlier.cuts : nil
+    var seeksCut: Bool { earlier.errand?.gap != nil }
+
+    /// Whether a member's next sync has to wait, because it may end a gap that is still to be found or tested.
+    func holdsSync(of member: Int, in kind: Int, _ progress: SyncProgress) -> Bool {
+        guard let gap = earlier.errand?.gap ?? gaps.wanted(in: kind), gap.kind == kind else { return false }
+        return gaps.ends(gap, member: member, progress)
+    }
+
+    /// Whether it has waited long enough for its gap, which must then have been chance.
+    var hasMissedGap: Bool {
+        guard let gap = earlier.errand?.gap, hasEnded else { return false }
+        return gap.kind == FollowedWrite.batchKind ? batches.isFinished : isLate && isSurveyed
     }
 
     /// The batch that should go out now. They follow the survey, and then come now and again.
     mutating func takeBatch() -> (role: BlackoutRole, rotation: Int)? {
         if wantsLastBatch { return (.overlapping(count: writes.widest), steps.last?.write.rotation ?? 0) }
-        guard writes.widest > 0, earlier.errand.map({ $0 == .batch }) ?? isSurveyed else { return nil }
+        if let gap = earlier.errand?.gap {
+            guard gap.kind == FollowedWrite.batchKind else { return nil }
+            return (.overlapping(count: writes.widest), batches.count % members)
+        }
+        guard writes.widest > 0, earlier.errand == .batch || isSurveyed else { return nil }
         guard !batches.isFinished || (aimed == 0 && count >= countAtBatch + 32) else { return nil }
         return (batches.takeRole(), batches.count % members)
     }

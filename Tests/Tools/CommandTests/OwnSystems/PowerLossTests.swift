@@ -111,7 +111,7 @@ struct PowerLossTests {
     func halfDone(way: String, losses: Int, status: Int32) async throws {
         let run = try await run("batches.py", way, losses: losses)
         #expect(run.result.status == status, "\(run.result.testDescription)")
-        #expect(run.result.output.contains("a write takes 2 syncs") == (losses == 1))
+        #expect(run.result.output.contains("a write takes several syncs") == (losses == 1))
     }
 
     @Test(

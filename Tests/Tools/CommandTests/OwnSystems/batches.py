@@ -6,7 +6,7 @@
 - intent: each write is logged on arrival too, in a record that recovery ignores.
 - merging: a write is confirmed with another one of its key that is under way.
 - riding: a write to an old key is confirmed with the batch that is under way.
-- twice: each write takes two commits.
+- twice: each write takes two commits, which no other write shares.
 - erasing: the same, but the first commit erases the old value.
 - split: it has two logs, and syncs only one for a batch.
 """
@@ -27,6 +27,7 @@ data = dict(line.split(" ", 1) for log in logs for line in os.pread(log, 64 << 2
 locks = {}
 waiting = queue.Queue()
 under_way = {}
+one_writer = threading.Lock()
 
 
 def append(key, value):
@@ -64,8 +65,11 @@ def put(key, value):
     if "intent" in ways:
         append("intent", f"{key} {value}")
     if "twice" in ways or "erasing" in ways:
-        commit_one(key if "erasing" in ways else "intent", "")
-    commit_one(key, value)
+        with one_writer:
+            commit_one(key if "erasing" in ways else "intent", "")
+            commit_one(key, value)
+    else:
+        commit_one(key, value)
     data[key] = value
 
 

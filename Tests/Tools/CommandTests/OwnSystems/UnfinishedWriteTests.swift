@@ -1,0 +1,43 @@
+import Testing
+import Tier
+
+@Suite("A loss of power during a write", .needs("python3"), .slow, .takingTurns, .timeLimit(.minutes(20)))
+struct UnfinishedWriteTests {
+    private static let store = """
+        service: key-value
+        promise: linearizable
+        client:
+          http:
+            get: {path: /$KEY, missing: 404}
+            put: {method: PUT, path: /$KEY, body: $VALUE}
+            cas: {method: PUT, path: /$KEY, body: $EXPECTED $VALUE, mismatch: 409}
+        """
+    private static let transactions = """
+        service: transactions
+        promise: strict-serializable
+        client: {http: {txn: {method: PUT, path: /txn, body: $TXN}}}
+        """
+
+    private func run(_ service: String, way: String, losses: Int) async throws -> RealRun {
+        try await OwnSystem.run(
+            "\(service)\noptions: {way: \(way)}\nnodes: 1\nstart: \(OwnSystem.python("one_log.py"))\n",
+            "--think 50ms --warm-up 0s --timeout 20s"
+                + String(repeating: " --fault 'served+200ms power-off all for 10ms'", count: losses))
+    }
+
+    @Test(
+        "no answer may reveal a write that isn't durable",
+        arguments: Tier.sample(1, of: ["revealing", "sound"]), Tier.sample(1, of: ["store", "transactions"]))
+    func witnesses(way: String, service: String) async throws {
+        let run = try await run(service == "store" ? Self.store : Self.transactions, way: way, losses: 1)
+        #expect(run.result.status == (way == "sound" ? 0 : 4), "\(run.result.testDescription)")
+    }
+
+    @Test(
+        "the power goes between the syncs of a large transaction, of a batch, and of each kind of write",
+        arguments: Tier.sample(1, of: ["large", "chunked", "erasing"]))
+    func gaps(way: String) async throws {
+        let run = try await run(way == "erasing" ? Self.store : Self.transactions, way: way, losses: 3)
+        #expect(run.result.status == 4, "\(run.result.testDescription)")
+    }
+}
