@@ -13,7 +13,7 @@ setup: mariadb-install-db --no-defaults --datadir="$DATA" --innodb-log-file-size
 start: >
   /usr/sbin/mariadbd --no-defaults ${FIRST_START:+--wsrep-new-cluster} --datadir="$DATA" --socket=/tmp/mysql.sock
   --skip-grant-tables --innodb-log-file-size=8M --innodb-snapshot-isolation=$SNAPSHOT --binlog-format=row
-  --wsrep-on --wsrep-provider="$PROVIDER" --wsrep-provider-options=gcache.size=16M
+  --wsrep-on --wsrep-provider="$PROVIDER" --wsrep-provider-options='gcache.size=16M;pc.recovery=no'
   --wsrep-cluster-address=gcomm://$HOSTS --wsrep-sync-wait=$SYNC_WAIT
 cluster-setup: mariadb --no-defaults -h $HOST -e 'CREATE TABLE IF NOT EXISTS test.lists (k bigint PRIMARY KEY, v longtext)'
 ready: mariadb --no-defaults -h $HOST -e 'SELECT * FROM test.lists'

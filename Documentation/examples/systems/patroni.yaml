@@ -13,7 +13,7 @@ files:
      restapi: {listen: "0.0.0.0:8008", connect_address: "$HOST:8008"},
      bootstrap: {initdb: [no-sync, data-checksums], dcs: {ttl: 6, loop_wait: 1, retry_timeout: 2, synchronous_mode: $SYNCHRONOUS}},
      postgresql: {listen: 0.0.0.0, connect_address: "$ADDRESS", data_dir: "$DATA/pg", pgpass: "$DATA/pgpass", use_pg_rewind: true,
-       basebackup: [no-sync, checkpoint: fast], parameters: {unix_socket_directories: /tmp},
+       basebackup: [no-sync, checkpoint: fast], parameters: {unix_socket_directories: ""},
        authentication: {superuser: {username: me}, replication: {username: copy}}, pg_hba: ["host all,replication all all trust"]}}
 start: |
   etcd --name n$ID --data-dir "$DATA/etcd" --listen-peer-urls http://0.0.0.0:2380 --initial-advertise-peer-urls http://$HOST:2380 --initial-cluster $PEERS &
