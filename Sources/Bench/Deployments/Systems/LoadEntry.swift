@@ -64,6 +64,7 @@ public struct LoadEntry: Sendable {
             ignoredSettings: (ProvidedService.writesValues ? [] : [.valueSize])
                 + (ProvidedService.holdsLocks ? [] : [.hold, .lease]), profile: ProvidedService.profile,
             hasHolders: ProvidedService.holdsLocks && !ProvidedService.followUpKinds.isEmpty)
+        service.hasSummedWrites = ProvidedService.Operation.self is any SummedOperation.Type
         (loadDefaults, canPack) = (ProvidedService.loadDefaults, ProvidedService.Judge.canPack)
         (allKinds, self.compiled) = ((ProvidedService.kinds, ProvidedService.followUpKinds), compiled)
     }

@@ -13,6 +13,8 @@ package struct ServiceFacts: Sendable, Hashable {
     package var profile = ServiceProfile()
     /// Whether its users hold locks until a follow-up releases them.
     package var hasHolders = false
+    /// Whether its writes show only in sums, as transfers do in balances.
+    package var hasSummedWrites = false
 
     package init(
         name: String, kinds: [String], defaultMix: String, ignoredSettings: [TrialSetting] = [],

@@ -131,7 +131,7 @@ extension MatrixExpansion {
     /// Each loss of power leaves about thirty transfers in doubt, which the final balances must tell apart.
     func addAccounts(to one: inout TrialMatrix, of entries: [CatalogueEntry]) throws(ScenarioError) {
         let losses = matrix.faults.count(where: \.value.cutsPower)
-        guard losses > 0, entries.allSatisfy({ $0.service.name == "bank" }), entries.contains(where: { $0.file != nil })
+        guard losses > 0, entries.allSatisfy(\.service.hasSummedWrites), entries.contains(where: { $0.file != nil })
         else { return }
         try one.setUnlessGiven(.keyCount, to: "\(128 * min(losses, 8))")
     }
