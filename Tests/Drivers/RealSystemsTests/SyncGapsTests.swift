@@ -32,11 +32,12 @@ struct SyncGapsTests {
         #expect(gaps.wanted(in: 2)?.syncs == 2 && gaps.wanted(in: 3)?.syncs == 1)
     }
 
-    @Test("a write gets at most four")
+    @Test("a long write gets a loss in each gap, but only four stalls")
     func deepest() {
         var gaps = SyncGaps()
-        note(gaps: 9, in: 0, &gaps)
-        #expect(gaps.all.count == 4 && gaps.wanted(in: 0) == nil)
+        gaps.note(stall: stall(after: 4), in: 0)
+        gaps.note(answerAfter: stall(after: 7), in: 0)
+        #expect(gaps.all.count == 6 && gaps.wanted(in: 0) == nil)
     }
 
     @Test("a batch needs a loss only beyond the gaps of its writes", arguments: [0, 1, 2])

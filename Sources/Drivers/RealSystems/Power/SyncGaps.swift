@@ -40,6 +40,7 @@ struct SyncProgress {
 
 /// Finds the gaps of a store. The next sync is held once at each possible gap, to see whether the answer comes without it.
 struct SyncGaps {
+    /// Further stalls would outlast a request's timeout. Beyond this, each sync of an answered write counts.
     private static let deepest = 4
 
     /// Whether one write may change several keys, and so be half done at several members.
@@ -97,7 +98,7 @@ struct SyncGaps {
     }
 
     private func gaps(in kind: Int, beyond known: Int) -> [SyncGap] {
-        stride(from: min(depth(of: kind), Self.deepest), to: known, by: -1).map { SyncGap(kind: kind, syncs: $0) }
+        stride(from: depth(of: kind), to: known, by: -1).map { SyncGap(kind: kind, syncs: $0) }
     }
 
     /// Of a batch, any member may have synced another write.
@@ -110,7 +111,9 @@ struct SyncGaps {
         let syncs = answers.filter { $0.kind == kind }.flatMap { _, progress in
             progress.passed.keys.map { progress.syncs(of: $0, countsAll: countsAll, background: background) }
         }
-        return min(deepestStall(in: kind, countsAll: countsAll), max(0, (syncs.max() ?? 0) - 1))
+        let most = max(0, (syncs.max() ?? 0) - 1)
+        let stall = deepestStall(in: kind, countsAll: countsAll)
+        return stall < Self.deepest ? min(stall, most) : most
     }
 
     /// The gaps of a batch up to here are those of its writes.
