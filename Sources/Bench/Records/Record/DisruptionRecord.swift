@@ -57,19 +57,19 @@ package struct DisruptionRecord: Sendable, Codable, Hashable {
 }
 
 extension TrialRecord {
-    /// Whether neither the load nor a stop of the generator explains an outage.
-    private func isUnusual(_ outage: OutageRecord) -> Bool {
+    /// Tells whether neither the load nor a stop of the generator explains an outage.
+    private func makeTestOfOutages() -> (OutageRecord) -> Bool {
         // A long outage raises the median too.
         let quick = max(allOperations.latency.value(atPercentile: 1) ?? 0, plan.paceOfSurroundings.nanoseconds / 4)
         let usual = max(2 &* plan.longestHoldNanoseconds, 2 &* (generator.stoppedNanoseconds ?? 0))
         // A busy machine delays all answers now and then, but it fails none.
-        return outage.nanoseconds >= max(usual, outage.hasFailures ? 0 : max(500_000_000, 20 &* quick))
+        return { $0.nanoseconds >= max(usual, $0.hasFailures ? 0 : max(500_000_000, 20 &* quick)) }
     }
 
     /// The outages that no fault has caused.
     package var unplannedOutages: [OutageRecord] {
         guard let all = disruptions?.outages, !all.isEmpty, allOperations.completed > 0 else { return [] }
-        return all.filter(isUnusual)
+        return all.filter(makeTestOfOutages())
     }
 
     /// A partition's other side is meant to fail, and a lock's users are meant to wait.
@@ -85,6 +85,7 @@ extension TrialRecord {
                         && wait.fromNanoseconds <= $0.toNanoseconds
                 }
         }
+        let isUnusual = makeTestOfOutages()
         return all.filter {
             $0.end == .window || (($0.hasFailures || plan.family != .locks) && isUnusual($0) && !isSwallowed($0))
         }
