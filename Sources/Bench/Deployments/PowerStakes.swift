@@ -1,13 +1,25 @@
 import LoadGeneration
 
+/// The place of a loss of power among those of its trial.
+package enum LossRole {
+    /// It is in the plan, and few others or none can follow.
+    case planned
+    /// It is in the plan, and enough further ones can follow the window.
+    case repeatable
+    /// It is one of those. Its restart comes at once and releases the users, so they may wait until then.
+    case further
+}
+
 /// The load's part in a `power-off`.
 package struct PowerStakes {
     /// Puts the promise at stake. It is called several times while nothing becomes durable.
     package let place: () -> Void
     /// Nil if the nodes have no load.
     package let load: (any BlackoutLoad)?
+    package let role: LossRole
 
-    package init(place: @escaping () -> Void, load: (any BlackoutLoad)?) {
+    package init(place: @escaping () -> Void, load: (any BlackoutLoad)?, role: LossRole = .planned) {
+        self.role = role
         self.place = place
         self.load = load
     }
@@ -20,8 +32,8 @@ package protocol BlackoutLoad {
 
     /// Begins the next write. If the last one is still under way, another client makes it.
     ///
-    /// - Returns: the position of its kind.
-    func write(_ role: BlackoutRole) -> Int
+    /// - Returns: the position of its kind; nil if other requests have to make room first.
+    func write(_ role: BlackoutRole) -> Int?
 
     /// Nil if the load is lost.
     var writeProgress: BlackoutProgress? { get }

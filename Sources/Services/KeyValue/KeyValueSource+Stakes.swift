@@ -4,7 +4,7 @@ import ProtocolKit
 extension KeyValueSource: WriteStakingSource {
     /// A driver's self-test may use the keys just after the load's.
     private static let sparedKeys = 100
-    private static let firstSample = 2_000
+    private static let firstSample = 10_000
 
     package static func stakedWrites(_ number: Int, options: WorkloadOptions, with extras: [ExtraWrite])
         -> [StakedWrite<KeyValueCommand>]

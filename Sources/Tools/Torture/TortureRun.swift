@@ -33,6 +33,7 @@ package struct TortureRun {
         defer { scheduler.close() }
         try options.catalogue.files?.build(for: subjects.map(\.plain), interruption)
         scheduler.environment.hidesNodeOutput = true
+        scheduler.environment.isSearch = true
         // Small segments change often.
         scheduler.environment.nodeArguments = ["--segment-bytes", "\(256 << 10)"] + options.plantedArguments
         scheduler.environment.evidence = EvidenceShelf(

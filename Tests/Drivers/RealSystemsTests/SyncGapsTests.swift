@@ -1,3 +1,4 @@
+import LoadGeneration
 import Testing
 
 @testable import RealSystems
@@ -6,58 +7,49 @@ import Testing
 struct SyncGapsTests {
     private static let batch = FollowedWrite.batchKind
 
-    private func stall(after syncs: Int, before file: String = "$DATA/log") -> SyncProgress {
-        SyncProgress(passed: [0: Array(repeating: ["$DATA/log"], count: syncs)], waiting: [0: [file]])
+    /// Cuts the power at the first open gap of each write, until one passes. Returns the syncs before each loss.
+    private func losses(in kind: Int, syncing files: [String], _ gaps: inout SyncGaps) -> [Int] {
+        let syncs: PassedSyncs = files.map { (0, [$0]) }
+        var depths: [Int] = []
+        while let gap = syncs.indices.lazy.compactMap({ [gaps] in
+            gaps.openGaps(in: kind, after: Array(syncs[..<$0]), before: syncs[$0]).first
+        }).first {
+            gaps.note(lossIn: [gap])
+            depths.append(gap.syncs)
+        }
+        return depths
     }
 
-    private func note(gaps count: Int, in kind: Int, _ gaps: inout SyncGaps) {
-        gaps.note(stall: stall(after: count), in: kind)
-        gaps.note(answerAfter: stall(after: count + 1), in: kind)
-    }
-
-    @Test("a stall counts only if an answered write has taken as many syncs")
-    func unanswered() {
-        var gaps = SyncGaps()
-        gaps.note(stall: stall(after: 3), in: 0)
-        #expect(gaps.all.isEmpty)
-        gaps.note(answerAfter: stall(after: 2), in: 0)
-        #expect(gaps.all == [SyncGap(kind: 0, syncs: 1)])
-    }
-
-    @Test("each kind gets a loss in each gap, and an old key stands for a new one")
+    @Test("each kind gets a loss in each of its gaps")
     func kinds() {
         var gaps = SyncGaps()
-        for (kind, syncs) in [(0, 2), (1, 2), (2, 1)] { note(gaps: syncs, in: kind, &gaps) }
-        #expect(gaps.all.map { [$0.kind, $0.syncs] } == [[1, 2], [1, 1], [2, 1]])
-        #expect(gaps.wanted(in: 2)?.syncs == 2 && gaps.wanted(in: 3)?.syncs == 1)
+        #expect(losses(in: 0, syncing: ["log"], &gaps).isEmpty)
+        #expect(losses(in: 1, syncing: Array(repeating: "log", count: 12), &gaps) == Array(1...11))
+        #expect(losses(in: 2, syncing: ["log", "log"], &gaps) == [1])
     }
 
-    @Test("a long write gets a loss in each gap, but only four stalls")
-    func deepest() {
+    @Test("a gap that a timer has caused doesn't stand for one between other files")
+    func files() {
         var gaps = SyncGaps()
-        gaps.note(stall: stall(after: 4), in: 0)
-        gaps.note(answerAfter: stall(after: 7), in: 0)
-        #expect(gaps.all.count == 6 && gaps.wanted(in: 0) == nil)
+        for files in [["index", "log"], ["log", "index"], ["log", "log"]] {
+            #expect(losses(in: 0, syncing: files, &gaps) == [1])
+        }
     }
 
-    @Test("a batch needs a loss only beyond the gaps of its writes", arguments: [0, 1, 2])
-    func beyondSingles(ofSingles: Int) {
+    @Test("the users' own writes get three losses in each gap")
+    func users() {
         var gaps = SyncGaps()
-        note(gaps: ofSingles, in: 0, &gaps)
-        gaps.note(stall: stall(after: 2), in: Self.batch)
-        #expect(gaps.all.filter { $0.kind == Self.batch }.map(\.syncs) == (ofSingles < 2 ? [ofSingles + 1] : []))
-        #expect((gaps.wanted(in: Self.batch) == nil) == (ofSingles < 2))
+        gaps.spansKeys = true
+        #expect(losses(in: 0, syncing: ["a", "b", "c"], &gaps) == [1, 1, 1, 2, 2, 2])
     }
 
-    @Test("a file that is synced between writes makes none, unless each write needs it", arguments: [true, false])
-    func background(isNeeded: Bool) {
+    @Test("a batch gets many losses only in gaps that its writes lack", arguments: [true, false])
+    func batch(hasSingleGap: Bool) {
         var gaps = SyncGaps()
-        gaps.note(FollowedWrite(kind: 0, rotation: 0, [0: .init(synced: isNeeded ? ["/log", "/db"] : ["/log"])]))
-        gaps.note(stall: stall(after: 1, before: "$DATA/db"), in: 1)
-        gaps.note(answerAfter: stall(after: 2), in: 1)
-        #expect(gaps.all.count == 1)
-        gaps.note(idleSyncsOf: ["$DATA/db", "$DATA/log"])
-        #expect(gaps.all.count == (isNeeded ? 1 : 0))
+        _ = losses(in: 0, syncing: hasSingleGap ? ["log", "log"] : ["log"], &gaps)
+        let depths = losses(in: Self.batch, syncing: Array(repeating: "log", count: 30), &gaps)
+        #expect(Set(depths) == Set(1...8))
+        #expect(depths.count { $0 == 1 } == (hasSingleGap ? 1 : 12))
     }
 
     @Test(
@@ -66,7 +58,7 @@ struct SyncGapsTests {
     func members(spansKeys: Bool, kind: Int) {
         var gaps = SyncGaps()
         gaps.spansKeys = spansKeys
-        let progress = SyncProgress(passed: [0: [["$DATA/log"]]], waiting: [1: ["$DATA/log"]])
-        #expect(gaps.ends(SyncGap(kind: kind, syncs: 1), member: 1, progress) == (spansKeys && kind == 0))
+        let open = gaps.openGaps(in: kind, after: [(0, ["log"])], before: (1, ["log"]))
+        #expect(!open.isEmpty == (spansKeys && kind == 0))
     }
 }

@@ -163,7 +163,7 @@ struct WriteTrailTests {
     @Test("a write without a sync prevents a pass, also after the survey", arguments: [1, 19])
     func earlyEnd(number: Int) {
         let evidence = lose { $0.sync($0.number == number ? [] : ["/log"]) }.evidence
-        #expect(evidence.gap?.hasPrefix("a put was answered without a sync") == true)
+        #expect(evidence.gap?.hasPrefix("a put was answered without a sync") == true && !evidence.needsLoss)
     }
 
     @Test("sound stores and clusters pass with one loss", arguments: paces)
@@ -220,11 +220,11 @@ struct WriteTrailTests {
     func severalLosses(pace: Double) {
         var evidence = SyncEvidence()
         var kinds: Set<Int> = []
-        for advice in ["add 3 more", "add 2 more", "add another", nil] {
+        for needsLoss in [true, true, true, false] {
             let loss = lose(pace: pace, after: evidence) { $0.sync(leaving: ["/log"]) }
             evidence = loss.evidence
             kinds.insert(loss.last.kind)
-            #expect(advice.map { evidence.gap?.contains($0) == true } ?? (evidence.gap == nil))
+            #expect(evidence.needsLoss == needsLoss && (evidence.gap != nil) == needsLoss)
         }
         #expect(kinds.count == 3)
     }
@@ -233,6 +233,40 @@ struct WriteTrailTests {
     func once() {
         let loss = lose(members: 3) { $0.sync(on: $0.order.prefix($0.number == 2 ? 1 : 2)) }
         #expect(loss.evidence.gap?.contains("before most nodes") == true)
+    }
+
+    @Test("a loss in a gap undoes a pass, until all kinds of write have been followed again")
+    func cut() {
+        var evidence = lose { $0.sync() }.evidence
+        var trail = WriteTrail(Self.writes, members: 1, after: evidence, seed: 0)
+        trail.cutGaps = [SyncGap(kind: 1, syncs: 1, after: "/log", before: "/log")]
+        evidence.add(trail)
+        #expect(evidence.needsLoss && evidence.gap?.hasPrefix("writes take several syncs") == true)
+        #expect(lose(pace: 6, after: evidence) { $0.sync() }.evidence.gap != nil)
+        #expect(lose(after: evidence) { $0.sync() }.evidence.gap == nil)
+    }
+
+    @Test("a gap that was spared prevents a pass until it has had a loss")
+    func spared() {
+        let gap = SyncGap(kind: 1, syncs: 1, after: "/log", before: "/log")
+        var evidence = SyncEvidence()
+        var sparing = WriteTrail(Self.writes, members: 1, after: evidence, seed: 0)
+        var cutting = sparing
+        sparing.sparedGaps = [gap]
+        cutting.cutGaps = [gap]
+        evidence.add(sparing)
+        #expect(lose(after: evidence) { $0.sync() }.evidence.gap?.hasPrefix("writes take several syncs") == true)
+        evidence.add(cutting)
+        #expect(lose(after: evidence) { $0.sync() }.evidence.gap == nil)
+    }
+
+    @Test("losses that test nothing new come to an end, without a pass")
+    func fruitless() {
+        var evidence = SyncEvidence()
+        repeat {
+            evidence = lose(members: 3, pace: 2, after: evidence) { $0.sync(on: $0.order) }.evidence
+        } while evidence.needsLoss && evidence.losses < 10
+        #expect(evidence.losses == 4 && evidence.gap != nil)
     }
 
     @Test("a change that met an answer by chance is forgotten if the next loss doesn't see it")
@@ -266,6 +300,19 @@ struct WriteTrailTests {
             lose(members: 3, pace: pace, showsMarkers: showsMarkers) { $0.sync(on: $0.order.prefix(2)) },
         ]
         for loss in losses { #expect(loss.evidence.writes == loss.last.number + 1 && loss.evidence.gap == nil) }
+    }
+
+    @Test("a slow batch ends a trail before half of it is answered", arguments: [true, false])
+    func slowLastBatch(isSlow: Bool) {
+        let earlier = lose { $0.sync(leaving: $0.kind == 1 ? ["/log"] : []) }.evidence
+        var trail = WriteTrail(Self.writes, members: 1, after: earlier, seed: 0)
+        let write = FollowedWrite(kind: 0, rotation: 0, [0: FolderImage.Changes(synced: ["/log"])])
+        let afterBatch = trail.goesOn(afterBatch: write, Self.answered)
+        let afterSingle = trail.goesOn(after: write, timeShare: 10)
+        #expect(afterBatch && afterSingle)
+        let goesOn = trail.goesOn(
+            inBatch: write, BlackoutProgress(open: 29, answers: 3), isFirst: false, isSlow: isSlow)
+        #expect(goesOn == !isSlow && trail.testsBatch == isSlow)
     }
 
     @Test("a suspect write and a batch each need a loss", arguments: paces, [true, false])

@@ -66,6 +66,7 @@ package final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind 
             interruption.request()
             for session in sessions { session.interrupt() }
         case .stake(let fault): for session in sessions(first: true) { session.stake(before: fault) }
+        case .testEarlierStakes: for session in sessions(first: true) { session.testEarlierStakes() }
         case .beginBlackout: for session in sessions { session.beginBlackout() }
         case .writeInBlackout(let role): for session in sessions(first: true) { session.writeInBlackout(role) }
         case .witnessWrites(let delay): for session in sessions(first: true) { session.witnessWrites(after: delay) }
@@ -85,9 +86,9 @@ package final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind 
             _ = StoppableWork.result(interruption) { [history] in history?.settle(budgetNanoseconds: budget) }
         case .discardHistory: discardHistory()
         case .finish(let first, let insists):
-            for session in sessions(first: first) {
-                session.finish(insisting: insists, within: .seconds(plan.followsEvents ? 90 : 600))
-            }
+            // A loss of power needs many keys and accounts.
+            let limit = UInt64.seconds(plan.followsEvents && !plan.losesPower ? 90 : 600)
+            for session in sessions(first: first) { session.finish(insisting: insists, within: limit) }
         case .figures: return LoadReply(report: report())
         case .judge(let budget):
             let finished = history.map { history in history.exclusively { history.finished() } } ?? .none

@@ -12,7 +12,8 @@ package enum LoadOrder: Sendable, Codable {
     case interrupt
     /// Puts the promise at stake in the fault with this position in the plan.
     case stake(before: Int)
-    /// The next three are for the time in which all nodes are about to lose power.
+    case testEarlierStakes
+    /// The next four are for the time in which all nodes are about to lose power.
     case beginBlackout
     case writeInBlackout(BlackoutRole)
     case witnessWrites(afterNanoseconds: UInt64)

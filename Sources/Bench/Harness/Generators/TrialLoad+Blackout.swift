@@ -23,9 +23,9 @@ extension TrialLoad: BlackoutLoad {
         return status.blackoutWrites
     }
 
-    func write(_ role: BlackoutRole) -> Int {
+    func write(_ role: BlackoutRole) -> Int? {
         ask(.writeInBlackout(role), parts: 1)
-        return status().blackoutKind ?? 0
+        return status().blackoutKind
     }
 
     var writeProgress: BlackoutProgress? { status().blackoutProgress }

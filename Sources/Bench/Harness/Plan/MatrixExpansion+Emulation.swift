@@ -128,12 +128,14 @@ extension MatrixExpansion {
         try one.setUnlessGiven(.keys, to: "hotspot:0.004,0.5")
     }
 
-    /// Each loss of power leaves about thirty transfers in doubt, which the final balances must tell apart.
+    /// Each loss of power leaves about thirty transfers in doubt, which the final balances must tell apart. Further
+    /// losses may follow the window.
     func addAccounts(to one: inout TrialMatrix, of entries: [CatalogueEntry]) throws(ScenarioError) {
         let losses = matrix.faults.count(where: \.value.cutsPower)
-        guard losses > 0, entries.allSatisfy(\.service.hasSummedWrites), entries.contains(where: { $0.file != nil })
+        guard losses > 0, entries.allSatisfy(\.service.hasSummedWrites),
+            entries.contains(where: { $0.file != nil })
         else { return }
-        try one.setUnlessGiven(.keyCount, to: "\(128 * min(losses, 8))")
+        try one.setUnlessGiven(.keyCount, to: "\(128 * min(losses + 3, 8))")
     }
 
     private var hasOtherSystems: Bool {

@@ -23,6 +23,8 @@ package struct TrialEnvironment: Sendable {
     package var nodeArguments: [String] = []
     /// Whether our nodes always print into files, and not to this process's standard error.
     package var hidesNodeOutput = false
+    /// Whether the trials are the rounds of a search, which needs many of them.
+    package var isSearch = false
     /// The command that starts the server of an external trial; nil if the server already runs.
     package var server: ServerCommand?
     /// Where the history is to be written; nil if it isn't.

@@ -19,11 +19,11 @@ final class ClusterTrial {
     /// Whether the usage is read between turns. A reading delays all operations in flight, which are over 1 % of
     /// those of a short turn.
     var readsAtRest = false
-    private var seen: Observations
-    private let folder: String
-    private let deployment: any Deployment
+    var seen: Observations
+    let folder: String
+    let deployment: any Deployment
     /// Chooses the nodes for the faults' roles.
-    private let resolver: FaultResolver
+    let resolver: FaultResolver
     let load: TrialLoad
     private let watch: TrialWatch
     private let keeper: EvidenceKeeper?
@@ -39,7 +39,7 @@ final class ClusterTrial {
     /// When the last window ended.
     private var windowEnd: UInt64 = 0
     /// When each fault struck, from the window's start.
-    private var strikes: [UInt64] = []
+    var strikes: [UInt64] = []
     private var isStopped = false
     private let promise: any ServicePromise
 
@@ -128,7 +128,7 @@ final class ClusterTrial {
     private func judgingNanoseconds() -> UInt64 {
         let most = UInt64.seconds(20)
         // Such a trial has no fixed length, and one undecided round spoils a whole search.
-        if plan.followsEvents { return most }
+        if plan.followsEvents || !seen.furtherLosses.isEmpty { return most }
         let end = windowEnd + plan.timeoutNanoseconds
         let left = end - min(end, MonotonicClock.now())
         return min(max(left, seen.measured.windowNanoseconds / 4 + .seconds(1)), most)
@@ -240,28 +240,6 @@ extension ClusterTrial {
         if !isForeign, plan.surroundings.hasSlowLinks { load.tell(.surround(isOn)) }
     }
 
-    private func injectFaults(from start: UInt64) {
-        let target = DeployedTarget(
-            deployment: deployment, waitForEnd: load.waitForWindowEnd, pauseHolder: load.pauseHolder, stake: load.stake,
-            load: load,
-            hasServedWrite: { [load] in load.status().isServing }, endWindow: { [load] in load.tell(.pause(at: 0)) },
-            drill: Drill(in: folder, on: deployment, isPrivate: plan.subject.startsNodes, environment.interruption)
-        ) { [self] text, fault in
-            environment.live?.strike(text)
-            strikes.append(MonotonicClock.now() &- start)
-            load.tell(fault == nil ? .beginPeriod(text) : .strike(text))
-        }
-        let schedule = target.run(
-            FaultSchedule(plan, nodes: deployment.addresses.count, resolver: resolver, start: start, polling: .sockets))
-        seen.faults = schedule.records
-        seen.leaders = schedule.leaders
-        seen.load?.isShortOfNodes = schedule.hasDeadNodes
-        seen.load?.deadNodes = schedule.deadNodeCount
-        seen.load?.isDrillLate = target.drill.hasOutlastedWindow
-        load.tell(.reconnect)
-        if plan.isDrill, let warning = Drill.warning(about: seen.faults) { environment.note(warning) }
-    }
-
     /// Reads the final state and judges; nothing more can be measured.
     func finish() -> Observations {
         // A launcher that ends the job leaves little time, so the figures are fetched first.
@@ -296,6 +274,7 @@ extension ClusterTrial {
         let served = load.goOn(untilServed: waiting ? seen.neededAnswers : [:], environment.interruption)
         seen.load?.servedInOvertime = served
         seen.load?.overtimeNanoseconds = MonotonicClock.now() - windowEnd
+        if waiting { repeatLosses() }
         load.finish(insisting: waiting && seen.needsFinalReads, environment.interruption)
         let status = load.status()
         if let warning = status.warningOfLateTries {

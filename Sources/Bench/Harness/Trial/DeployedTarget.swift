@@ -13,6 +13,7 @@ struct DeployedTarget: FaultTarget {
     let pauseHolder: () -> LoadStatus.Holder?
     let stake: (_ fault: Int) -> Void
     var load: (any BlackoutLoad)?
+    var lossRole = LossRole.planned
     let hasServedWrite: () -> Bool
     let endWindow: () -> Void
     let drill: Drill
@@ -80,7 +81,7 @@ struct DeployedTarget: FaultTarget {
 
     func cutPower(_ fault: Fault, number: Int, along others: [NodeID]) throws {
         strike("\(fault)", fault)
-        let stakes = PowerStakes(place: { stake(number) }, load: load)
+        let stakes = PowerStakes(place: { stake(number) }, load: load, role: lossRole)
         try deployment.abilities.withholdSyncs?(fault.nodes + others, stakes)
         try deployment.apply(fault)
     }

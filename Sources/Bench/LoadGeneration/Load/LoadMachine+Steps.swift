@@ -8,6 +8,7 @@ extension LoadMachine {
     mutating func begin(_ turn: LoadTurn, at start: UInt64, now: UInt64) {
         (phase, turnNanoseconds) = (.warmUp, turn.windowNanoseconds)
         if turn.isOvertime { recorder.beginOvertime() }
+        if turn.isOvertime, turn.windowNanoseconds > 0 { recorder.followFurtherFaults(of: plan, share: share) }
         recorder.beginWindow(at: start + turn.warmUpNanoseconds, nanoseconds: turn.windowNanoseconds)
         longHolds.begin(at: start, for: turn.longHoldsNanoseconds, of: plan, isFirstGenerator: share.generator == 0)
         var own = plan

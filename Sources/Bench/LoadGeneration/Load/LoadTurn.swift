@@ -9,7 +9,7 @@ package struct LoadTurn: Sendable, Codable {
     package var seed: UInt64
     /// The first part of the warm-up, which has ``LongHolds``.
     package var longHoldsNanoseconds: UInt64 = 0
-    /// Whether the turn follows the last window, only to show that service comes back.
+    /// Whether the turn follows the last window, and counts in no figure.
     package var isOvertime = false
 
     package init(warmUpNanoseconds: UInt64, windowNanoseconds: UInt64, seed: UInt64) {

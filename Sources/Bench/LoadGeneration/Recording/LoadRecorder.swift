@@ -75,8 +75,13 @@ package struct LoadRecorder {
         givenUp.beginWindow(nanoseconds: nanoseconds)
     }
 
+    /// The cues of faults in overtime need a ledger, which no record gets.
+    mutating func followFurtherFaults(of plan: PlannedTrial, share: LoadShare) {
+        availability = AvailabilityLedger(plan, kinds: names, share: share)
+    }
+
     mutating func beginOvertime() {
-        if let availability { servedByRefusals = availability.kindsServedByRefusals }
+        if let availability, overtime == nil { servedByRefusals = availability.kindsServedByRefusals }
         availability = nil
         overtime = overtime ?? [:]
     }

@@ -34,6 +34,7 @@ extension LoadSession {
     package func progress() -> ProgressFigures {
         loop.ask { [self] in
             load.recorder.endBurst()
+            if recorder.overtime != nil { return ProgressFigures(stage: .judging) }
             switch phase {
             case .prologue: return ProgressFigures(stage: .preparing)
             case .rest where recorder.windowNanoseconds == 0: return ProgressFigures(stage: .preparing)

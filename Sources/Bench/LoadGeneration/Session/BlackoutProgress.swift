@@ -14,6 +14,8 @@ package struct BlackoutProgress: Sendable, Codable {
     /// The markers of the answered writes that have one. Each is a text that only its write has sent to the servers.
     package private(set) var markers: [String] = []
     package private(set) var isImpossible = false
+    /// How often another user has had to take over, after a read or an abort.
+    package internal(set) var replacements = 0
 
     package init(open: Int, answers: Int = 0) {
         self.open = open

@@ -47,8 +47,8 @@ struct Blackout {
     var held: [(attempt: LoadMachine.Attempt, writes: Bool)] = []
     private(set) var role = BlackoutRole.alone
     var progress: BlackoutProgress?
-    /// The position of the latest write's kind in ``BlackoutWrites/kinds``.
-    var kind = 0
+    /// The position of the latest write's kind in ``BlackoutWrites/kinds``; nil if other requests go out in its place.
+    var kind: Int? = 0
     /// Counts the steps, since a write that was given up may still end.
     private(set) var serial = 0
     /// How many users are still to begin one of those writes.
@@ -156,6 +156,7 @@ extension LoadSession {
             blackout?.progress?.note(.prepared)
         } else {
             blackout?.wantedUsers = 1
+            blackout?.progress?.replacements += 1
             // The user's own bookkeeping comes first.
             loop.alarms.set(at: MonotonicClock.now()) { [unowned self] _ in sendNextUser() }
         }

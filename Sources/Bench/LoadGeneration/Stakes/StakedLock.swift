@@ -127,7 +127,8 @@ final class StakedLock {
         requests.setAlarm(end) { _ in self.end(isTested: false) }
     }
 
-    private func challenge(at now: UInt64) {
+    /// Lets the rival ask now.
+    func challenge(at now: UInt64) {
         guard state == .held else { return }
         state = .challenged
         takeFreeLock(at: now)

@@ -28,6 +28,8 @@ final class StakedLocks: Stakes {
     private var clientOfBlackout = 0
     private var comingFault: (number: Int, time: UInt64)?
     private var deadline: UInt64 = 0
+    /// Until when the next fault waits for the tests of earlier locks.
+    private var testingDeadline: UInt64 = 0
     private var latestFault: Int?
 
     init(_ plan: PlannedTrial, _ requests: StakedLock.Requests, rivals: [Int] = []) {
@@ -48,6 +50,7 @@ final class StakedLocks: Stakes {
 
     func place(before fault: Int, at now: UInt64) {
         comingFault = (fault, now)
+        testingDeadline = 0
         ofBlackout = []
         let lease = plan.workload.leaseNanoseconds
         // A fault that asks again has begun to take effect, and an older lock may be safe from it.
@@ -80,9 +83,9 @@ final class StakedLocks: Stakes {
         return writes
     }
 
-    func placeMore(_ role: BlackoutRole, then done: @escaping (BlackoutOutcome) -> Void) -> Int {
+    func placeMore(_ role: BlackoutRole, then done: @escaping (BlackoutOutcome) -> Void) -> Int? {
         switch role {
-        case .alone: takeOrWithdraw(then: done)
+        case .alone: return takeOrWithdraw(then: done)
         case .leading: take(by: clientOfBlackout, then: done)
         case .overlapping, .rival:
             for client in plan.clients(beside: clientOfBlackout, count: role.count) { take(by: client, then: done) }
@@ -94,14 +97,16 @@ final class StakedLocks: Stakes {
     func takeExposedWrites() -> [(write: Any, witnesses: [Any])] { [] }
 
     /// Only a few locks can be staked at a time, so earlier ones of a blackout are released.
-    private func takeOrWithdraw(then done: @escaping (BlackoutOutcome) -> Void) {
+    private func takeOrWithdraw(then done: @escaping (BlackoutOutcome) -> Void) -> Int? {
         if ofBlackout.last?.isWanted == true { clientOfBlackout += 1 }
         // With a fixed order, a sync that is skipped at a fixed period might always be that of a release.
         if ofBlackout.count > withdrawals % 3 || (freeSlot == nil && !ofBlackout.isEmpty) {
             withdrawals += 1
-            return withdrawLocksOfBlackout { done(.prepared) }
+            withdrawLocksOfBlackout { done(.prepared) }
+            return nil
         }
         take(by: clientOfBlackout, then: done)
+        return 0
     }
 
     private func take(by client: Int, then done: @escaping (BlackoutOutcome) -> Void) {
@@ -130,7 +135,13 @@ final class StakedLocks: Stakes {
         }
     }
 
+    func testEarlier(at now: UInt64) {
+        testingDeadline = now + plan.pace.timeout(Self.settlingNanoseconds)
+        for lock in all + early { lock.challenge(at: now) }
+    }
+
     func isPlacing(at now: UInt64) -> Bool {
+        if now < testingDeadline, !(all + early).allSatisfy(\.isOver) { return true }
         guard let latest = all.last, latest.isWanted else { return false }
         // An older lock serves too, so a fault that may end an outage hardly waits.
         return now < (all.contains(where: \.isHeld) ? latest.began + .milliseconds(20) : deadline)
@@ -139,10 +150,12 @@ final class StakedLocks: Stakes {
     func noteStrike(at now: UInt64) {
         // Only a fault that threatens no lock comes unannounced, as one does that ends another.
         guard let fault = comingFault.take() else { return }
-        if !unstruck.isEmpty, plan.faults[fault.number].form?.powerLoss != nil { unstruck = [] }
+        // The further losses of power have the numbers beyond the plan.
+        let planned = plan.faults.dropFirst(fault.number).first
+        if planned?.form?.powerLoss != nil { unstruck = [] }
         for lock in all { lock.note(fault: fault.number, at: fault.time) }
         all.last(where: \.isHeld)?.addRivals(rivals)
-        if !rivals.isEmpty, let named = plan.faults[fault.number].separatedClients, !named.isEmpty {
+        if !rivals.isEmpty, let named = planned?.separatedClients, !named.isEmpty {
             placeDuringCut(by: rivals.first { !named.contains($0) } ?? 0, at: now)
         }
     }

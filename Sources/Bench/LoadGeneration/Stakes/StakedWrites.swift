@@ -18,8 +18,8 @@ final class StakedWrites<Operation>: Stakes {
     }
 
     private static var most: Int { 256 }
-    /// The further series of all blackouts. The sources have values for 2,000 series.
-    private static var mostOfBlackouts: Int { 700 }
+    /// The further series of all blackouts. The sources have values for 10,000 series.
+    private static var mostOfBlackouts: Int { 8_000 }
     private static var mostEarly: Int { 1_000 }
     private static var mostFailures: Int { 16 }
     /// The time in which a fault takes effect.
@@ -118,7 +118,7 @@ final class StakedWrites<Operation>: Stakes {
         return writes
     }
 
-    func placeMore(_ role: BlackoutRole, then done: @escaping (BlackoutOutcome) -> Void) -> Int {
+    func placeMore(_ role: BlackoutRole, then done: @escaping (BlackoutOutcome) -> Void) -> Int? {
         switch role {
         case .alone: return advanceSeries(then: done)
         case .leading: sendInBatch(batches.lead(seriesOfBatch()), by: failures, then: done)
@@ -185,6 +185,8 @@ final class StakedWrites<Operation>: Stakes {
         placed += next
         return next.map { ($0.write, [$0.read, $0.contender].compactMap { $0 }) }
     }
+
+    func testEarlier(at now: UInt64) {}
 
     func isPlacing(at now: UInt64) -> Bool { now < deadline }
 

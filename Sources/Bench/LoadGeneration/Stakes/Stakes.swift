@@ -10,8 +10,8 @@ protocol Stakes: AnyObject {
 
     /// Stakes something more at once, or makes room for that, and calls back when each write has ended.
     ///
-    /// - Returns: the position of its kind in ``blackoutWrites``.
-    func placeMore(_ role: BlackoutRole, then done: @escaping (BlackoutOutcome) -> Void) -> Int
+    /// - Returns: the position of its kind in ``blackoutWrites``; nil if it only makes room.
+    func placeMore(_ role: BlackoutRole, then done: @escaping (BlackoutOutcome) -> Void) -> Int?
 
     /// Writes for the time in which no sync passes, each with the requests that would reveal it.
     func takeExposedWrites() -> [(write: Any, witnesses: [Any])]
@@ -19,7 +19,10 @@ protocol Stakes: AnyObject {
     /// May stake something that a checkpoint or a finished log has to keep until a loss of power.
     func placeEarly(at now: UInt64)
 
-    /// Whether that fault should wait.
+    /// Tests now what has to make room for the stakes of another loss of power.
+    func testEarlier(at now: UInt64)
+
+    /// Whether the next fault should wait.
     func isPlacing(at now: UInt64) -> Bool
 
     /// Notes that the fault has struck.

@@ -19,9 +19,8 @@ struct Evidence {
         guard let servers = block.servers else { return "the servers weren't examined" }
         let gaps = [
             doubt(aboutMalformedAnswers: load.malformedAnswers), unreadWrites(load), blindSpot, lostNode,
-            uncheckedFaults, missedFault, idlePowerLoss(load, servers), unansweredKind(load), unfreedLock(load),
-            lostService, unstakedFault(load),
-            shortLease(load), load.divergence,
+            uncheckedFaults, missedFault, failedLoss(load), idlePowerLoss(load, servers), unansweredKind(load),
+            unfreedLock(load), lostService, unstakedFault(load), unstakedLoss(load), shortLease(load), load.divergence,
             stuckKey(load), missingRivals(load, servers),
         ]
         return gaps.compactMap(\.self).first
@@ -31,7 +30,7 @@ struct Evidence {
     var standstill: String? {
         guard let load = block.load, !load.isShortOfNodes, !block.faults.isEmpty else { return nil }
         let lacksReads = load.finalReads == .unanswered && block.needsFinalReads
-        return block.servers?.absence ?? lostService ?? stuckKey(load)
+        return block.servers?.absence ?? lostService ?? lostLaterService(load) ?? stuckKey(load)
             ?? (lacksReads ? "reads after the faults stayed unanswered" : nil)
     }
 
@@ -63,6 +62,30 @@ struct Evidence {
         let hasRestart = record.plan.faults.contains { $0.form?.isRestart == true }
         guard load.isShortOfNodes, !hasRestart else { return reason }
         return "no node restarted after the loss of power, so no lost write could show; add 'for 1s' to the fault"
+    }
+
+    /// The further losses count as evidence only if each has struck, and service has come back.
+    private func failedLoss(_ load: LoadObservation) -> String? {
+        if let missed = record.laterFaults?.first(where: { $0.happenedAfterNanoseconds == nil }) {
+            return "'\(missed.fault)' missed after the window: \(missed.failure ?? "it had no effect")"
+        }
+        return lostLaterService(load)
+    }
+
+    private func lostLaterService(_ load: LoadObservation) -> String? {
+        load.lacksLaterService ? "service didn't come back after a further loss of power" : nil
+    }
+
+    private func unstakedLoss(_ load: LoadObservation) -> String? {
+        guard let held = load.heldAcross else { return nil }
+        var first = record.faults.count
+        for loss in block.furtherLosses {
+            guard held.contains(first) else {
+                return "no lock was held across a further loss of power and asked for afterwards; try a longer --lease"
+            }
+            first += loss.count
+        }
+        return nil
     }
 
     /// A node that is down may have been a second writer.

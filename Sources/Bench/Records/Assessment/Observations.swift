@@ -13,6 +13,8 @@ package struct Observations: Sendable {
     package var snapshots: [(span: Range<UInt64>, bytes: Int)] = []
     /// One entry for each planned fault.
     package var faults: [FaultRecord] = []
+    /// For each loss of power after the window, its faults.
+    package var furtherLosses: [[FaultRecord]] = []
     package var leaders: [LeaderSighting] = []
     package var history: HistoryObservation?
     /// A system without servers has neither of these two.
@@ -32,6 +34,7 @@ package struct Observations: Sendable {
         var record = TrialRecord(measured)
         record.note(snapshots: snapshots, windowStart: windowStart)
         record.faults = faults
+        if !furtherLosses.isEmpty { record.laterFaults = furtherLosses.flatMap(\.self) }
         record.evidence = evidence
         record.verdicts = history?.verdicts ?? []
         record.consistency = history?.consistency
@@ -77,9 +80,12 @@ package struct LoadObservation: Sendable {
     package var servedInOvertime: Set<String> = []
     /// The time from the window's end until that load ended.
     package var overtimeNanoseconds: UInt64 = 0
+    /// Whether no write was served after the last of the further losses of power.
+    package var lacksLaterService = false
     /// Whether clients stay with a node that fails, because the promise holds only then.
     package var pinsClients = false
-    /// The positions of the faults across which a lock was held and then asked for; nil if no lock must outlast them.
+    /// The positions in ``TrialRecord/allFaults`` of those across which a lock was held and then asked for; nil if no
+    /// lock must outlast them.
     package var heldAcross: Set<Int>?
     package var finalReads = FinalReads.unanswered
     /// Whether a key took no write, or a lock wasn't granted, when each was tried once more after the faults.

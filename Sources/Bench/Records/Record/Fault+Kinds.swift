@@ -50,6 +50,9 @@ extension PlannedTrial {
 }
 
 extension TrialRecord {
+    /// The faults of the window, and those after it.
+    package var allFaults: [FaultRecord] { faults + (laterFaults ?? []) }
+
     /// The faults that took effect, without the commands of a drill.
     package var happenedFaults: [Fault] { faults.filter { $0.happenedAfterNanoseconds != nil }.compactMap(\.form) }
 }

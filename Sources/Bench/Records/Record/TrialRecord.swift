@@ -67,6 +67,8 @@ public struct TrialRecord: Sendable, Codable {
     public var events: [NamedCount] = []
     /// The injected faults, in order.
     public var faults: [FaultRecord] = []
+    /// The further losses of power after the window, and their restarts; nil if there were none.
+    package var laterFaults: [FaultRecord]?
     /// Unplanned events of servers; nil if there were none.
     package var incidents: [IncidentRecord]?
     /// Outages and changes of leader besides the faults; nil if the trial didn't look for them.

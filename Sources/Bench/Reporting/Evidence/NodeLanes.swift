@@ -28,7 +28,7 @@ struct NodeLanes {
     var nodes: Range<Int> { 0..<min(max(0, record.plan.nodes), Self.mostLanes) }
 
     private var faults: [(time: Double, fault: Fault)] {
-        record.faults.compactMap { own in
+        record.allFaults.compactMap { own in
             guard let time = own.happenedAfterNanoseconds, let fault = own.form else { return nil }
             return (Double(time) / 1e9, fault)
         }

@@ -12,7 +12,7 @@ struct ViolationStory {
     private static let mostEvents = 12
     private static let eventsAtEnds = 3
     private static let mostFaults = 3
-    /// A drawn schedule isn't known to the reader.
+    /// A drawn schedule isn't known to the reader, nor are the faults after the window.
     private static let mostCuedFaults = 14
 
     /// Nil unless the trial has a violation.
@@ -64,7 +64,7 @@ struct ViolationStory {
     /// The faults that happened, on the history's clock.
     private var faults: [(time: UInt64, text: String, isCrash: Bool)] {
         guard let start = example.windowStartNanoseconds else { return [] }
-        return record.faults.compactMap { fault in
+        return record.allFaults.compactMap { fault in
             let isCrash = fault.form?.killedNode != nil && fault.role != "follower"
             return fault.happenedAfterNanoseconds.map {
                 (start &+ $0, fault.fault + (fault.role.map { " (the \($0))" } ?? ""), isCrash)
@@ -74,7 +74,8 @@ struct ViolationStory {
 
     /// The same, with one entry for the nodes that were struck together, as in `power-off 0,1,2`.
     private var joinedFaults: [(time: UInt64, text: String, isCrash: Bool)] {
-        let happened = zip(record.plan.faults, record.faults).filter { $1.happenedAfterNanoseconds != nil }
+        let later = (record.laterFaults ?? []).compactMap { try? TimedFault(parsing: "0s \($0.fault)") }
+        let happened = zip(record.plan.faults + later, record.allFaults).filter { $1.happenedAfterNanoseconds != nil }
         guard happened.count == faults.count, !record.plan.followsEvents else { return faults }
         var joined: [(time: UInt64, text: String, isCrash: Bool)] = []
         var group: [TimedFault] = []
@@ -130,10 +131,11 @@ struct ViolationStory {
         }
         let earlier = joinedFaults.filter { $0.time <= end }
         // The restarts of several nodes must not crowd out their cause.
-        var shown = Array(earlier.suffix(record.plan.followsEvents ? Self.mostCuedFaults : Self.mostFaults))
+        let isLong = record.plan.followsEvents || record.laterFaults != nil
+        var shown = Array(earlier.suffix(isLong ? Self.mostCuedFaults : Self.mostFaults))
         // The first faults after a write decide its fate, and the last ones what is read.
         let since = earlier.filter { $0.time >= events[0].startNanoseconds }
-        if record.plan.followsEvents, since.count > shown.count {
+        if isLong, since.count > shown.count {
             shown = Array(since.prefix(shown.count / 2) + since.suffix(shown.count / 2))
         }
         if !shown.contains(where: \.isCrash), let crash = earlier.last(where: \.isCrash) { shown[0] = crash }
@@ -144,7 +146,7 @@ struct ViolationStory {
         table.rows = (operations + struck).sorted { $0.0 < $1.0 }.map(\.1)
         let left = example.events.count - events.count
         if left > 0 { table.caption = "The details have \(left) more operations between these." }
-        if shown.count < (record.plan.followsEvents ? earlier : since).count {
+        if shown.count < (isLong ? earlier : since).count {
             table.caption = ("Only \(shown.count) of \(earlier.count) faults are shown. " + table.caption).trimmed
         }
         table.columns[1].priority = 1

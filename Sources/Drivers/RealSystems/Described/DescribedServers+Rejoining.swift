@@ -40,6 +40,8 @@ extension DescribedServers {
     /// Whether the trial has faults, and its nodes can be asked one by one.
     private var checksNodes: Bool { layout != nil && endpoints.count > 1 && !request.plan.faults.isEmpty }
 
+    var lacksNode: Bool { rejoining.value.absence != nil }
+
     private var probes: [Probe] {
         let status = lent == nil ? [] : [Probe.status]
         switch system.file.service {

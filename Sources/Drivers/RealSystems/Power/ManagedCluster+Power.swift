@@ -19,8 +19,8 @@ extension ManagedCluster {
         guard !struck.isEmpty else { return }
         do {
             let start = MonotonicClock.now()
-            let files = try takeImagesAndPassSyncs(of: struck, power, stakes.load)
-            for _ in 0..<2 {
+            let (files, isAtOnce) = try takeImagesAndPassSyncs(of: struck, power, stakes)
+            for _ in 0..<2 where !isAtOnce {
                 let step = Patience(nanoseconds: power.stepNanoseconds, isCancelled: isCancelled)
                 stakes.place()
                 while !step.isOver { Pause.milliseconds(5) }

@@ -8,27 +8,33 @@ import Records
 
 // The first part of a loss of power, in which each sync advances its member's image and then passes.
 extension ManagedCluster {
-    func takeImagesAndPassSyncs(of struck: [Int], _ power: PowerSupply, _ load: (any BlackoutLoad)?) throws
-        -> [WritableFiles]
+    /// - Returns: the members' files, and whether they should die at once.
+    func takeImagesAndPassSyncs(of struck: [Int], _ power: PowerSupply, _ stakes: PowerStakes) throws
+        -> (files: [WritableFiles], isAtOnce: Bool)
     {
         let isBlackout = members.with { all in all.indices.allSatisfy { struck.contains($0) || all[$0].groups.isEmpty }
         }
-        guard isBlackout, let load, let writes = load.holdUsers() else {
+        guard isBlackout, let load = stakes.load, let writes = load.holdUsers() else {
             let files = try takeImages(of: struck, power)
             try passSyncsOfLoad(of: struck, power)
-            return files
+            return (files, false)
         }
-        defer { load.releaseUsers() }
+        var isAtOnce = false
+        defer { if !isAtOnce { load.releaseUsers() } }
         let files = try takeImages(of: struck, power)
         var follower = WriteFollower(
-            cluster: self, power: power, load: load, struck: struck, mapped: files.flatMap(\.mapped))
-        power.note(try follower.follow(writes), at: struck)
-        if writes.hasWitnesses {
+            cluster: self, power: power, load: load, struck: struck, mapped: files.flatMap(\.mapped),
+            sparesGaps: stakes.role == .planned && power.state.value.evidence.losses == 0)
+        let trail = try follower.follow(writes)
+        power.note(trail, at: struck)
+        // A gap tests only the recovery. More writes would be left in doubt, and a bank can't tell many apart.
+        isAtOnce = stakes.role == .further && !trail.cutGaps.isEmpty
+        if writes.hasWitnesses, !isAtOnce {
             load.witnessWrites(after: power.stepNanoseconds)
             let patience = Patience(nanoseconds: 3 * power.stepNanoseconds / 2, isCancelled: isCancelled)
             while !patience.isOver { Pause.milliseconds(5) }
         }
-        return files
+        return (files, isAtOnce)
     }
 
     /// Passes syncs for the time of a step, or until some have passed. An operation may need several, one after the other.

@@ -140,6 +140,19 @@ final class PowerSupply: CallWatcher {
 
     /// Why the losses of power so far were no more than kills; nil if they were more.
     var blindSpot: String? {
+        if let obstacle { return obstacle }
+        let state = state.value
+        guard state.longestNanoseconds != nil, !state.hasMetWrites else {
+            return state.evidence.gap ?? state.sparedChanges
+        }
+        return "no node wrote to its folder just before it lost power, so its syncs weren't tested"
+    }
+
+    /// Whether another loss of all members could bring a pass nearer.
+    var needsLoss: Bool { obstacle == nil && state.value.evidence.needsLoss }
+
+    /// A blind spot that no further loss can remove.
+    private var obstacle: String? {
         let state = state.value
         if let file = state.mixedFile {
             return "power-off took nothing from \(file), which is open both with O_DSYNC and without"
@@ -157,10 +170,7 @@ final class PowerSupply: CallWatcher {
                 + "a loss of power at such a time would lose them"
                 + (state.hasSynchronousFiles ? ", unless they went to a file with O_DSYNC" : "")
         }
-        guard state.longestNanoseconds != nil, !state.hasMetWrites else {
-            return state.evidence.gap ?? state.sparedChanges
-        }
-        return "no node wrote to its folder just before it lost power, so its syncs weren't tested"
+        return nil
     }
 
     func take(_ call: HeldCall) -> Bool {

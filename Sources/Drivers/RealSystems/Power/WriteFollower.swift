@@ -13,8 +13,10 @@ struct WriteFollower {
         let path: String
     }
 
-    /// Ends the trail within a write or a batch, at the ``SyncGap`` that it is to test.
-    private struct Cut: Error {}
+    /// Ends the trail within a write or a batch, in gaps that are still to be tested.
+    private struct Cut: Error {
+        let gaps: Set<SyncGap>
+    }
 
     let cluster: ManagedCluster
     let power: PowerSupply
@@ -22,6 +24,9 @@ struct WriteFollower {
     let struck: [Int]
     /// The files that the members can write to through their memory.
     let mapped: [String]
+    /// Whether the trail only notes the first gap that it meets. The only loss of a trial tests more at an answer.
+    let sparesGaps: Bool
+    var sparedGaps: Set<SyncGap> = []
     /// For each write, the time from its last sync to its answer.
     var answerTimes: [UInt64] = []
     /// When the latest answer was seen, in nanoseconds since 1970.
@@ -30,10 +35,6 @@ struct WriteFollower {
     var unheldFiles: [String] = []
     /// The latest single write, if no disk had its marker.
     var unfound: (kind: Int, markers: [String])?
-    /// The time for which syncs were held to find a ``SyncGap``.
-    var stalledNanoseconds: UInt64 = 0
-    /// The syncs since the latest write began, or since the latest answer.
-    var syncs = SyncProgress()
     /// Whether the members may still work on earlier writes, whose syncs would look like the next one's.
     var hasBacklog = true
 
@@ -44,9 +45,10 @@ struct WriteFollower {
             try follow(&trail)
         } catch let late as LateSync {
             trail.lateFile = late.path
-        } catch is Cut {
-            trail.isCut = true
+        } catch let cut as Cut {
+            trail.cutGaps = cut.gaps
         }
+        trail.sparedGaps = sparedGaps
         if 2 * unheldFiles.count > trail.count { power.state.update { $0.unheldLog = unheldFiles.last } }
         return trail
     }
@@ -55,7 +57,7 @@ struct WriteFollower {
         var start = MonotonicClock.now()
         var savedWrites = 0
         while savedWrites < 3, var write = try followOne(in: &trail) {
-            let time = MonotonicClock.now() - min(MonotonicClock.now(), start + stalledNanoseconds)
+            let time = MonotonicClock.now() - min(MonotonicClock.now(), start)
             let timeShare = Double(time) / Double(9 * power.stepNanoseconds)
             if trail.goesOn(after: write, timeShare: timeShare) {
                 guard let (role, rotation) = trail.takeBatch() else { continue }
@@ -96,28 +98,22 @@ struct WriteFollower {
     private mutating func followOne(in trail: inout WriteTrail) throws -> FollowedWrite? {
         let patience = patience(steps: 30)
         while !patience.isOver {
-            try letCatchUp(in: &trail)
+            try letCatchUp()
             let marks = markFolders()
-            let stalledEarlier = stalledNanoseconds
-            let kind = load.write(.alone)
+            let asked = load.write(.alone)
+            let kind = asked ?? 0
             let rotation = trail.rotation(for: kind)
             var turns = turns(from: rotation ?? 0)
-            guard let progress = try passSyncs(of: kind, in: &turns, &trail, patience),
-                !progress.isImpossible
+            guard let progress = try passSyncs(of: asked, in: &turns, trail.gaps, patience), !progress.isImpossible
             else { return nil }
             if progress.open > 0, power.blocksWrite(among: struck) { return nil }
-            let wasClear = !hasBacklog
             hasBacklog = progress.answers == 0
             guard progress.answers > 0 else { continue }
-            if wasClear { trail.gaps.note(answerAfter: syncs, in: kind) }
             answerTimes.append(MonotonicClock.now() - turns.latest)
             answeredAt = SyncLedger.now
             let changes = changes(since: marks)
             if let path = changes.values.compactMap(\.keptFile).min() { unheldFiles.append(path) }
-            // A stall lets all members sync, whatever their order.
-            let hasStalled = stalledNanoseconds > stalledEarlier
-            let answered = write(kind: kind, rotation: hasStalled ? nil : rotation, changes, seeking: progress.markers)
-            if hasStalled { awaitBackgroundWork() }
+            let answered = write(kind: kind, rotation: rotation, changes, seeking: progress.markers)
             if let unfound,
                 !write(kind: kind, rotation: rotation, changes, seeking: unfound.markers).holders.contains([])
             {
@@ -129,19 +125,11 @@ struct WriteFollower {
         return nil
     }
 
-    /// A timer's sync may have caused a stall. It then comes again without a write.
-    private mutating func awaitBackgroundWork() {
-        let start = MonotonicClock.now()
-        let patience = patience(steps: 1)
-        while !patience.isOver, power.waitingMembers(among: struck).isEmpty { Pause.milliseconds(2) }
-        stalledNanoseconds += MonotonicClock.now() - start
-    }
-
     /// Returns the state of the disks if the trail ends with these writes.
     private mutating func followBatch(_ role: BlackoutRole, rotation: Int, in trail: inout WriteTrail) throws
         -> FollowedWrite?
     {
-        try letCatchUp(in: &trail)
+        try letCatchUp()
         defer { hasBacklog = true }
         let earlier = markFolders()
         guard let marks = try beginBatch(role) else {
@@ -154,10 +142,11 @@ struct WriteFollower {
         var turns = turns(from: rotation)
         // A member may confirm a whole batch when it has synced only a part.
         if role.count > 1 { turns.syncsPerTurn = 1 }
+        let halfTime = patience(steps: 15)
         let patience = patience(steps: 30)
         var seen = 0
         var seenMarkers = 0
-        while let progress = try passSyncs(of: FollowedWrite.batchKind, in: &turns, beyond: seen, &trail, patience),
+        while let progress = try passSyncs(of: FollowedWrite.batchKind, in: &turns, beyond: seen, trail.gaps, patience),
             progress.answers > 0
         {
             guard progress.answers > seen else {
@@ -168,7 +157,9 @@ struct WriteFollower {
             let markers = trail.batches.followsMarkers ? Array(progress.markers.dropFirst(seenMarkers)) : []
             let disks = write(
                 kind: FollowedWrite.batchKind, rotation: rotation, changes(since: marks), seeking: markers)
-            guard trail.goesOn(inBatch: disks, progress, isFirst: seen == 0) else { return disks }
+            guard trail.goesOn(inBatch: disks, progress, isFirst: seen == 0, isSlow: halfTime.isOver) else {
+                return disks
+            }
             seen = progress.answers
             seenMarkers = progress.markers.count
         }
@@ -187,7 +178,7 @@ struct WriteFollower {
             last = write(kind: FollowedWrite.batchKind, rotation: rotation, changes(since: marks))
         }
         guard trail.goesOn(afterBatch: last, progress) else { return last }
-        try letCatchUp(in: &trail, rounds: trail.writes.widest)
+        try letCatchUp(rounds: trail.writes.widest)
         return nil
     }
 
@@ -236,12 +227,11 @@ struct WriteFollower {
     }
 
     /// The members' work on earlier writes must not count for the next one.
-    private func letCatchUp(in trail: inout WriteTrail, rounds: Int = 4) throws {
+    private func letCatchUp(rounds: Int = 4) throws {
         for _ in 0..<rounds {
-            let waiting = power.waitingFiles(among: struck)
+            let waiting = power.waitingMembers(among: struck)
             if waiting.isEmpty { break }
-            trail.gaps.note(idleSyncsOf: Set(waiting.values.joined()))
-            for member in waiting.keys.sorted() { try pass(member) }
+            for member in waiting { try pass(member) }
             Pause.milliseconds(2)
         }
     }
@@ -271,35 +261,37 @@ struct WriteFollower {
     }
 
     /// Returns at a further answer, when all writes have ended, or when nothing has happened for long, as at a paused member.
+    ///
+    /// - Parameter kind: nil if the requests are no writes, and so have no gaps.
     private mutating func passSyncs(
-        of kind: Int, in turns: inout SyncTurns, beyond answers: Int = 0, _ trail: inout WriteTrail,
-        _ patience: Patience
+        of kind: Int?, in turns: inout SyncTurns, beyond answers: Int = 0, _ gaps: SyncGaps, _ patience: Patience
     ) throws -> BlackoutProgress? {
-        syncs = SyncProgress()
-        // Only the first sync of a batch's leading write has passed.
-        if kind == FollowedWrite.batchKind, answers == 0 {
-            for member in struck { syncs.leftovers[member] = trail.gaps.depthOfSingles }
-        }
-        var open = load.writeProgress?.open
+        var passed: PassedSyncs = []
+        var earlier = load.writeProgress
         while !patience.isOver, !turns.isIdle(at: MonotonicClock.now()) {
             Pause.milliseconds(1)
             // In this order, a sync that follows the answer isn't passed.
-            syncs.waiting = power.waitingFiles(among: struck)
+            let waiting = power.waitingFiles(among: struck)
             guard let progress = load.writeProgress else { return nil }
             guard progress.open > 0, progress.answers == answers else { return progress }
             // The syncs so far may have been those of a write that has failed.
-            if progress.open != open { syncs.passed = [:] }
-            open = progress.open
-            let allowed = syncs.waiting.keys.sorted().filter { hasBacklog || !trail.holdsSync(of: $0, in: kind, syncs) }
-            if allowed.isEmpty, !syncs.waiting.isEmpty, MonotonicClock.now() > turns.latest + stallNanoseconds {
-                guard !trail.seeksCut else { throw Cut() }
-                trail.gaps.note(stall: syncs, in: kind)
-                stalledNanoseconds += stallNanoseconds
+            if progress.open != earlier?.open || progress.replacements != earlier?.replacements { passed = [] }
+            earlier = progress
+            var open: [Int: Set<SyncGap>] = [:]
+            if let kind, !hasBacklog, sparedGaps.isEmpty {
+                for (member, files) in waiting {
+                    open[member] = gaps.openGaps(in: kind, after: passed, before: (member, files))
+                }
+            }
+            let allowed = waiting.keys.sorted().filter { open[$0, default: []].isEmpty }
+            if allowed.isEmpty, !waiting.isEmpty, MonotonicClock.now() > turns.latest + stallNanoseconds {
+                guard sparesGaps else { throw Cut(gaps: Set(open.values.joined())) }
+                sparedGaps = Set(open.values.joined())
             }
             guard let member = turns.next(among: allowed, at: MonotonicClock.now()) else { continue }
             try pass(member)
             turns.notePass(of: member, at: MonotonicClock.now())
-            syncs.notePass(of: member)
+            passed.append((member, waiting[member] ?? []))
         }
         return load.writeProgress
     }

@@ -5,8 +5,8 @@ import LoadGeneration
 /// The next sync would make up for a write that wasn't durable, so only the last write is really tested. The trail first
 /// surveys each kind of write with each order of the members. Then it aims: it ends at a write that looks least durable.
 ///
-/// Batches go out in between. If no single write stands out, the trail ends within a batch. A trail for a
-/// ``SyncEvidence/Errand`` has no survey.
+/// Batches go out in between. If no single write stands out, the trail ends within a batch. If only a batch is left
+/// to test, there is no survey.
 struct WriteTrail {
     private struct Step {
         let write: FollowedWrite
@@ -43,7 +43,8 @@ struct WriteTrail {
     private static let longest = 10.0
     /// A write without a value should add at least a key and a header to its files.
     private static let leastGrowth = 16
-    private static let mostBatchesForGap = 8
+    /// The users' own writes differ, and a rare one may have a gap of its own.
+    private static let fewestOfUsers = 64
 
     let writes: BlackoutWrites
     private let members: Int
@@ -64,9 +65,11 @@ struct WriteTrail {
     /// Whether its time or its writes have run out.
     private var isLate = false
     /// Those of earlier trails too.
-    var gaps: SyncGaps
-    /// Whether it has ended at the gap that it was to test.
-    var isCut = false
+    private(set) var gaps: SyncGaps
+    /// The gaps in which it has ended, at one member or at several.
+    var cutGaps: Set<SyncGap> = []
+    /// Those that it has met, and left to a later loss.
+    var sparedGaps: Set<SyncGap> = []
     /// The kinds of write whose marker has reached the disks only with the next write.
     var bufferedKinds: Set<Int> = []
     /// See ``Withholding/lateFile``; nil unless that has cut the trail short.
@@ -97,8 +100,7 @@ struct WriteTrail {
     /// - Parameter timeShare: how much of the usual time for all writes has passed.
     mutating func goesOn(after write: FollowedWrite, timeShare: Double) -> Bool {
         append(write)
-        gaps.note(write)
-        if earlier.errand == nil { batches.singles.writes.append(write) }
+        if !earlier.needsBatch { batches.singles.writes.append(write) }
         let isForced = write.synced.isEmpty || isLate
         isLate = count >= writes.most || timeShare >= Self.longest
         let isDue = isForced || isLate || isReady(timeShare: timeShare)
@@ -108,50 +110,32 @@ struct WriteTrail {
     }
 
     private mutating func isReady(timeShare: Double) -> Bool {
-        switch earlier.errand {
-        case .batch: batches.isFinished
-        case .cut: batches.count >= Self.mostBatchesForGap
-        case nil:
-            isSurveyed && batches.isFinished && !batches.singles.lacksShard(among: members)
-                && endsByChoice(timeShare: timeShare)
-        }
+        if earlier.needsBatch { return batches.isFinished }
+        return isSurveyed && batches.isFinished && !batches.singles.lacksShard(among: members)
+            && endsByChoice(timeShare: timeShare)
     }
 
     private var prefersBatch: Bool {
         guard writes.widest > 0, !earlier.areBatchesTested, batches.isSufficient else { return false }
-        return earlier.errand == .batch || isOrdinary(count - 1, among: ranks(testing: []))
-    }
-
-    var seeksCut: Bool { earlier.errand?.gap != nil }
-
-    /// Whether a member's next sync has to wait, because it may end a gap that is still to be found or tested.
-    func holdsSync(of member: Int, in kind: Int, _ progress: SyncProgress) -> Bool {
-        guard let gap = earlier.errand?.gap ?? gaps.wanted(in: kind), gap.kind == kind else { return false }
-        return gaps.ends(gap, member: member, progress)
-    }
-
-    /// Whether it has waited long enough for its gap, which must then have been chance.
-    var hasMissedGap: Bool {
-        guard let gap = earlier.errand?.gap, hasEnded else { return false }
-        return gap.kind == FollowedWrite.batchKind ? batches.isFinished : isLate && isSurveyed
+        return earlier.needsBatch || isOrdinary(count - 1, among: ranks(testing: []))
     }
 
     /// The batch that should go out now. They follow the survey, and then come now and again.
     mutating func takeBatch() -> (role: BlackoutRole, rotation: Int)? {
         if wantsLastBatch { return (.overlapping(count: writes.widest), steps.last?.write.rotation ?? 0) }
-        if let gap = earlier.errand?.gap {
-            guard gap.kind == FollowedWrite.batchKind else { return nil }
-            return (.overlapping(count: writes.widest), batches.count % members)
-        }
-        guard writes.widest > 0, earlier.errand == .batch || isSurveyed else { return nil }
+        guard writes.widest > 0, earlier.needsBatch || isSurveyed else { return nil }
         guard !batches.isFinished || (aimed == 0 && count >= countAtBatch + 32) else { return nil }
         return (batches.takeRole(), batches.count % members)
     }
 
     /// Takes the disks at new answers to a batch.
-    mutating func goesOn(inBatch write: FollowedWrite, _ progress: BlackoutProgress, isFirst: Bool) -> Bool {
+    ///
+    /// - Parameter isSlow: whether the batch may run out of time before half of it is answered.
+    mutating func goesOn(
+        inBatch write: FollowedWrite, _ progress: BlackoutProgress, isFirst: Bool, isSlow: Bool = false
+    ) -> Bool {
         // By then a member that syncs a batch in parts has had its chance to confirm too much.
-        let isHalfAnswered = progress.answers >= max(progress.open, writes.fewestAnswers)
+        let isHalfAnswered = progress.answers >= max(isSlow ? 0 : progress.open, writes.fewestAnswers)
         if batches.ends(at: write, areFirst: isFirst) || (wantsLastBatch && isHalfAnswered) { end(inBatch: write) }
         return !hasEnded
     }
@@ -195,6 +179,7 @@ struct WriteTrail {
     private mutating func endsByChoice(timeShare: Double) -> Bool {
         // The first half only looks for a write without a sync.
         guard 2 * count > writes.most || timeShare > 0.5 else { return false }
+        guard !writes.spansKeys || count >= Self.fewestOfUsers || timeShare >= Self.longest / 2 else { return false }
         let turn = writes.kinds.count
         let open = openDoubts
         let ranks = ranks(testing: open)
@@ -263,7 +248,7 @@ struct WriteTrail {
 
     private func smallness(of write: FollowedWrite, beside usualGrowth: Int) -> Int {
         // A sound kind may be small too, and must not end every trail.
-        guard earlier.losses == 0 else { return 0 }
+        guard earlier.uncutLosses == 0 else { return 0 }
         if bufferedKinds.contains(write.kind), write.holders.contains([]) { return .max }
         let least = write.holders.isEmpty ? min(Self.leastGrowth, usualGrowth / 2) : usualGrowth / 2
         return write.growth < least ? write.growth.leadingZeroBitCount : 0
@@ -298,7 +283,7 @@ struct WriteTrail {
     ///
     /// Work in the background raises none: a file counts only if most writes sync it, or each write of a kind changes it.
     var openDoubts: Set<SyncDoubt> {
-        guard earlier.errand == nil else { return [] }
+        guard !earlier.needsBatch else { return [] }
         var doubts = earlier.untested
         if steps.contains(where: { $0.exposed.contains(.minority) }) { doubts.insert(.minority) }
         let copies = steps.reduce(0) { $0 + $1.write.syncedMembers }

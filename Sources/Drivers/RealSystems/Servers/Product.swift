@@ -151,6 +151,8 @@ protocol ServerGroup: AnyObject, Sendable {
     func check() throws
     /// See `DeploymentAbilities.redirectClients`.
     func redirectClients(_ control: Control)
+    /// Whether that has found a node that no longer serves.
+    var lacksNode: Bool { get }
     /// See `ObservingDeployment`.
     func observe(_ trial: TrialRecord, _ control: Control) -> ServerObservation
     /// The verdicts that this process's drivers have reached by themselves.
@@ -183,6 +185,7 @@ extension ServerGroup {
     func join(_ control: Control) throws {}
     func check() throws {}
     func redirectClients(_ control: Control) {}
+    var lacksNode: Bool { false }
     func observe(_ trial: TrialRecord, _ control: Control) -> ServerObservation { ServerObservation() }
     func watchClients(with filter: CallFilter) {}
     func startClientsEarly() {}

@@ -28,6 +28,8 @@ struct AssessmentTests {
         { $0.load?.finalReads = .unanswered },
         { $0.load?.divergence = "the nodes disagreed" },
         { $0.load?.lacksRewrites = true },
+        { $0.load?.lacksLaterService = true },
+        { $0.furtherLosses = [[FaultRecord(fault: "power-off 0", afterNanoseconds: 0, failure: "node 0 was down")]] },
         { $0.load?.earlyEnd = "the simulation reached its limit" },
         { $0.isInterrupted = true },
     ]
@@ -57,6 +59,14 @@ struct AssessmentTests {
         #expect(seen.assessed.verdict.isCorrect)
         seen.isInterrupted = true
         #expect(seen.assessed.verdict.reason?.contains("interrupted") == true)
+    }
+
+    @Test("a further loss of power needs a held lock of its own", arguments: [true, false])
+    func furtherLoss(isStaked: Bool) throws {
+        var seen = try ObservedTrial.refusingWrites(1_000..<2_000)
+        seen.furtherLosses = [[FaultRecord(fault: "power-off 0", afterNanoseconds: .seconds(9))]]
+        seen.load?.heldAcross = isStaked ? [0, seen.faults.count] : [0]
+        #expect(seen.passes == isStaked)
     }
 
     @Test("a lock that outlives its dead holder's lease is named")

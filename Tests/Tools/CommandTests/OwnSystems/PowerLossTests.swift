@@ -12,11 +12,11 @@ struct PowerLossTests {
         )
     }
 
-    private func run(_ program: String, _ way: String, losses: Int) async throws -> RealRun {
+    private func run(_ way: String, of program: String) async throws -> RealRun {
         try await OwnSystem.run(
             OwnSystem.smallStore(program, way: way, nodes: 1),
-            "--clients 4 --think 20ms --warm-up 0s --timeout 20s --key-count 4"
-                + String(repeating: " --fault 'served+200ms power-off all for 10ms'", count: losses))
+            "--clients 4 --think 20ms --warm-up 0s --timeout 20s --key-count 4 --fault 'served+200ms power-off all for 10ms'"
+        )
     }
 
     private func storeWithDeletes(_ way: String) -> String {
@@ -101,24 +101,26 @@ struct PowerLossTests {
         "batches have writes to old keys, and to the key that is being synced",
         arguments: Tier.sample(1, of: ["riding", "merging"]))
     func kindsInBatch(way: String) async throws {
-        let run = try await run("batches.py", way, losses: 1)
+        let run = try await run(way, of: "batches.py")
         #expect(run.result.status == 4, "\(run.result.testDescription)")
     }
 
     @Test(
-        "a write with two syncs needs a loss between them",
-        arguments: Tier.sample(1, of: [("twice", 1, Int32(5)), ("twice", 2, 0), ("erasing", 2, 4)]))
-    func halfDone(way: String, losses: Int, status: Int32) async throws {
-        let run = try await run("batches.py", way, losses: losses)
+        "a write with two syncs gets a loss between them, and further ones follow after the window",
+        arguments: Tier.sample(1, of: [("twice", Int32(0)), ("erasing", 4)]))
+    func halfDone(way: String, status: Int32) async throws {
+        let run = try await run(way, of: "batches.py")
         #expect(run.result.status == status, "\(run.result.testDescription)")
-        #expect(run.result.output.contains("a write takes several syncs") == (losses == 1))
+        let record = try #require(run.records.first)
+        #expect(record.faults.count == 2)
+        #expect(record.laterFaults?.allSatisfy { $0.afterNanoseconds > record.windowNanoseconds } == true)
     }
 
     @Test(
-        "a store that leaves changes after each sync needs a loss for each kind of write",
+        "a store that leaves changes after each sync gets a loss for each kind of write",
         arguments: Tier.sample(1, of: [("marks", Int32(0)), ("swapped-marks", 4)]))
     func marks(way: String, status: Int32) async throws {
-        let run = try await run("durable.py", way, losses: 3)
+        let run = try await run(way, of: "durable.py")
         #expect(run.result.status == status, "\(run.result.testDescription)")
     }
 
@@ -223,15 +225,15 @@ struct PowerLossTests {
         }
     }
 
-    @Test("a user's bank gets more accounts for each loss", arguments: [(1, 128), (3, 384)])
-    func accounts(losses: Int, accounts: Int) async throws {
+    @Test("a user's bank gets more accounts")
+    func accounts() async throws {
         try await TemporaryFolder.with { folder in
             try "{service: bank, promise: atomic, start: ./bank, client: {adapter: ./adapter}}"
                 .write(to: folder.appending(path: "mine.yaml"), atomically: true, encoding: .utf8)
-            let faults = (1...losses).flatMap { ["--fault", "\(10 * $0)s power-off all for 1s"] }
+            let faults = ["--fault", "1s power-off all for 1s"]
             let result = try await Command.run(
                 ["run", "mine.yaml", "--dry-run", "--format", "json"] + faults, in: folder)
-            #expect(result.output.firstMatch(of: /"keyCount"\W+(\d+)/)?.1 == "\(accounts)", "\(result.testDescription)")
+            #expect(result.output.firstMatch(of: /"keyCount"\W+(\d+)/)?.1 == "512", "\(result.testDescription)")
         }
     }
 

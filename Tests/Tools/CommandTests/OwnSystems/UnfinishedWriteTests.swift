@@ -18,18 +18,17 @@ struct UnfinishedWriteTests {
         client: {http: {txn: {method: PUT, path: /txn, body: $TXN}}}
         """
 
-    private func run(_ service: String, way: String, losses: Int) async throws -> RealRun {
+    private func run(_ service: String, way: String) async throws -> RealRun {
         try await OwnSystem.run(
             "\(service)\noptions: {way: \(way)}\nnodes: 1\nstart: \(OwnSystem.python("one_log.py"))\n",
-            "--think 50ms --warm-up 0s --timeout 20s"
-                + String(repeating: " --fault 'served+200ms power-off all for 10ms'", count: losses))
+            "--think 50ms --warm-up 0s --timeout 20s --fault 'served+200ms power-off all for 10ms'")
     }
 
     @Test(
         "no answer may reveal a write that isn't durable",
         arguments: Tier.sample(1, of: ["revealing", "sound"]), Tier.sample(1, of: ["store", "transactions"]))
     func witnesses(way: String, service: String) async throws {
-        let run = try await run(service == "store" ? Self.store : Self.transactions, way: way, losses: 1)
+        let run = try await run(service == "store" ? Self.store : Self.transactions, way: way)
         #expect(run.result.status == (way == "sound" ? 0 : 4), "\(run.result.testDescription)")
     }
 
@@ -37,7 +36,7 @@ struct UnfinishedWriteTests {
         "the power goes between the syncs of a large transaction, of a batch, and of each kind of write",
         arguments: Tier.sample(1, of: ["large", "chunked", "erasing"]))
     func gaps(way: String) async throws {
-        let run = try await run(way == "erasing" ? Self.store : Self.transactions, way: way, losses: 3)
+        let run = try await run(way == "erasing" ? Self.store : Self.transactions, way: way)
         #expect(run.result.status == 4, "\(run.result.testDescription)")
     }
 }

@@ -1,0 +1,81 @@
+import Deployments
+import LoadGeneration
+import Measurement
+import ProtocolKit
+import Records
+
+extension ClusterTrial {
+    func injectFaults(from start: UInt64) {
+        var target = faultTarget { [self] _ in strikes.append(MonotonicClock.now() &- start) }
+        if furtherLosses != nil, !environment.isSearch { target.lossRole = .repeatable }
+        let schedule = target.run(schedule(of: plan, from: start))
+        seen.faults = schedule.records
+        seen.leaders = schedule.leaders
+        noteDeadNodes(after: schedule)
+        seen.load?.isDrillLate = target.drill.hasOutlastedWindow
+        load.tell(.reconnect)
+        if plan.isDrill, let warning = Drill.warning(about: seen.faults) { environment.note(warning) }
+    }
+
+    /// Cuts the power again for as long as that tests something new. The figures must have been fetched.
+    func repeatLosses() {
+        // A restart could hide that service hasn't come back.
+        guard let losses = furtherLosses, seen.awaitedKinds.isEmpty else { return }
+        let end = MonotonicClock.now() + losses.longestNanoseconds
+        while seen.furtherLosses.count < FurtherLosses.most, MonotonicClock.now() < end, needsLoss, load.waitForRest() {
+            if seen.furtherLosses.isEmpty { environment.interruption.report(losses.notice) }
+            inject(losses)
+            deployment.abilities.redirectClients?()
+        }
+        guard case let count = seen.furtherLosses.count, count > 0 else { return }
+        let times = count == 1 ? "once more" : "\(count) more times"
+        seen.notes.append("all nodes lost power \(times) after the window; the verdict covers that, and no figure does")
+    }
+
+    private var furtherLosses: FurtherLosses? { FurtherLosses(after: plan, isSearch: environment.isSearch) }
+
+    private var needsLoss: Bool {
+        let faults = seen.faults + seen.furtherLosses.joined()
+        guard faults.allSatisfy({ $0.failure == nil }), !environment.interruption.isRequested else { return false }
+        guard seen.load?.isShortOfNodes == false, seen.load?.lacksLaterService == false else { return false }
+        return load.failure == nil && !deployment.hasLostNode && deployment.abilities.needsLoss?() == true
+    }
+
+    private func inject(_ losses: FurtherLosses) {
+        let start = load.begin(losses.turn(seen.furtherLosses.count))()
+        load.testEarlierStakes()
+        var target = faultTarget(after: seen.faults.count + seen.furtherLosses.joined().count) { [load] fault in
+            if fault?.isRestart == true { load.releaseUsers() }
+        }
+        target.lossRole = .further
+        let schedule = target.run(schedule(of: losses.plan, from: start))
+        load.releaseUsers()
+        load.endTurn()
+        seen.furtherLosses.append(schedule.records.map { $0.delayed(by: start - seen.windowStart) })
+        seen.load?.lacksLaterService = !load.status().isServing
+        noteDeadNodes(after: schedule)
+    }
+
+    private func noteDeadNodes(after schedule: FaultSchedule) {
+        seen.load?.isShortOfNodes = schedule.hasDeadNodes
+        seen.load?.deadNodes = schedule.deadNodeCount
+    }
+
+    private func schedule(of plan: PlannedTrial, from start: UInt64) -> FaultSchedule {
+        FaultSchedule(plan, nodes: deployment.addresses.count, resolver: resolver, start: start, polling: .sockets)
+    }
+
+    /// - Parameter earlier: the number of the trial's earlier faults.
+    private func faultTarget(after earlier: Int = 0, onStrike: @escaping (Fault?) -> Void) -> DeployedTarget {
+        DeployedTarget(
+            deployment: deployment, waitForEnd: load.waitForWindowEnd, pauseHolder: load.pauseHolder,
+            stake: { [load] in load.stake(before: earlier + $0) }, load: load,
+            hasServedWrite: { [load] in load.status().isServing }, endWindow: { [load] in load.tell(.pause(at: 0)) },
+            drill: Drill(in: folder, on: deployment, isPrivate: plan.subject.startsNodes, environment.interruption)
+        ) { [self] text, fault in
+            environment.live?.strike(text)
+            onStrike(fault)
+            load.tell(fault == nil ? .beginPeriod(text) : .strike(text))
+        }
+    }
+}
