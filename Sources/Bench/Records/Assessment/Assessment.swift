@@ -53,7 +53,9 @@ package enum Assessment {
         if let service = ServiceAfterFaults(block, record) {
             if let load = block.load, !load.servedInOvertime.isEmpty, block.awaitedKinds.isEmpty {
                 noteLate(service, in: &record, after: load.overtimeNanoseconds)
-            } else if let failure = service.failure, !record.isInterrupted, !TrialValidity.hasErrors(record) {
+            } else if let failure = service.failure, !record.isInterrupted, !TrialValidity.hasErrors(record),
+                !(record.plan.followsEvents && service.isBackInDrain)
+            {
                 // If no kind was served, `TrialValidity` has more exact advice.
                 record.validity.refuse(.errors, failure)
             }

@@ -96,6 +96,9 @@ struct ServiceAfterFaults {
         return record.operations.map(\.kind).filter { kind in !back.contains { $0.kind == kind } }
     }
 
+    /// Whether each kind was served again, if only just after the window. A window with cues may end before a slow one has.
+    var isBackInDrain: Bool { kindsInOutage.isEmpty && !hasLastingFailures }
+
     /// Whether operations failed from the last fault to the window's end, as those of one shard do while others succeed.
     var hasLastingFailures: Bool {
         guard expectsFullService, last.time < record.windowNanoseconds else { return false }

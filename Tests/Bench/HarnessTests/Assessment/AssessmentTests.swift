@@ -61,6 +61,16 @@ struct AssessmentTests {
         #expect(seen.assessed.verdict.reason?.contains("interrupted") == true)
     }
 
+    @Test("a window with cues may end before a slow kind is answered again", arguments: [true, false])
+    func answerInDrain(hasCues: Bool) throws {
+        var seen = try ObservedTrial.refusingWrites(1_000..<4_000)
+        if hasCues { seen.measured.plan.faults[0].cue = FaultCue(.served) }
+        seen.measured.disruptions = DisruptionRecord(outages: [], leaders: [], inDoubt: 0)
+        #expect(!seen.passes)
+        seen.load?.service[1].lastNanoseconds = .milliseconds(4_100)
+        #expect(seen.passes == hasCues, "\(seen.assessed.verdict) \(seen.assessed.validity)")
+    }
+
     @Test("a further loss of power needs a held lock of its own", arguments: [true, false])
     func furtherLoss(isStaked: Bool) throws {
         var seen = try ObservedTrial.refusingWrites(1_000..<2_000)
