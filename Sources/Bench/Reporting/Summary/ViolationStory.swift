@@ -149,6 +149,10 @@ struct ViolationStory {
         if shown.count < (isLong ? earlier : since).count {
             table.caption = ("Only \(shown.count) of \(earlier.count) faults are shown. " + table.caption).trimmed
         }
+        if example.symptom != .missedWrite, since.contains(where: { $0.text.hasPrefix("power-off") }) {
+            let hint = "An answer before the loss of power may have shown a write that wasn't synced yet. "
+            table.caption = (hint + table.caption).trimmed
+        }
         table.columns[1].priority = 1
         return table
     }
