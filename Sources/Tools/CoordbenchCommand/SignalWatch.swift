@@ -2,7 +2,10 @@ import Dispatch
 import Glibc
 import Harness
 import LoadGeneration
+import Measurement
+import ProtocolKit
 import Ranks
+import Synchronization
 
 /// Turns SIGINT, SIGTERM and SIGHUP into a request to stop while the instance exists. A second signal ends the process.
 ///
@@ -68,16 +71,20 @@ final class SignalWatch {
     private nonisolated static func handler(
         _ interruption: Interruption, _ message: String, reading descriptor: Int32
     ) -> @Sendable () -> Void {
-        {
+        let firstTime = Atomic<UInt64>(0)
+        return {
             var byte: UInt8 = 0
             while Glibc.read(descriptor, &byte, 1) == 1 {
                 guard interruption.request() else {
                     // A batch system signals each of a job's processes, so rank 0 hears of one signal many times.
                     if Launch.job != nil { continue }
+                    // GNU timeout signals the process, and then its group.
+                    if MonotonicClock.now() < firstTime.load(ordering: .relaxed) + .milliseconds(50) { continue }
                     for words in interruption.lastWords { Terminal.note("warning: \(words)") }
                     _exit(ExitStatus.interrupted.rawValue)
                 }
                 Terminal.note(message)
+                firstTime.store(MonotonicClock.now(), ordering: .relaxed)
             }
         }
     }
