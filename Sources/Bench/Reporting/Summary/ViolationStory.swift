@@ -54,7 +54,7 @@ struct ViolationStory {
     var name: String {
         guard let symptom = example.symptom else { return example.summary }
         let first = example.events.compactMap(\.endNanoseconds).min() ?? 0
-        let last = example.events.map(\.startNanoseconds).max() ?? 0
+        let last = example.events.map { $0.endNanoseconds ?? $0.startNanoseconds }.max() ?? 0
         let hasCrash = faults.contains { fault in
             (first...max(first, last)).contains(fault.time) && fault.isCrash
         }
@@ -150,7 +150,7 @@ struct ViolationStory {
             table.caption = ("Only \(shown.count) of \(earlier.count) faults are shown. " + table.caption).trimmed
         }
         if example.symptom != .missedWrite, since.contains(where: { $0.text.hasPrefix("power-off") }) {
-            let hint = "An answer before the loss of power may have shown a write that wasn't synced yet. "
+            let hint = "The loss of power may have taken a write that was acknowledged, or that an answer had shown. "
             table.caption = (hint + table.caption).trimmed
         }
         table.columns[1].priority = 1
