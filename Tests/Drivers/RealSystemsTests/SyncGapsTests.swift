@@ -36,6 +36,23 @@ struct SyncGapsTests {
         }
     }
 
+    @Test("each order of two files gets one loss, though no answer waits for it")
+    func background() {
+        var gaps = SyncGaps()
+        _ = losses(in: 0, syncing: ["log", "index"], &gaps)
+        #expect(gaps.openGaps(from: ["log"], to: ["index", "log"]).isEmpty)
+        let open = gaps.openGaps(from: ["index"], to: ["log"])
+        #expect(open.count == 1)
+        gaps.note(lossIn: open)
+        #expect(gaps.openGaps(from: ["index"], to: ["log"]).isEmpty)
+    }
+
+    @Test("files whose names differ only by a number or a hash count as one")
+    func names() {
+        let names = ["/6b31f0", "/0b2a4ce9", "/17", "/facade"].map { FollowedWrite.File($0, of: 0).name }
+        #expect(names == ["$DATA/*", "$DATA/*", "$DATA/*", "$DATA/facade"])
+    }
+
     @Test("the users' own writes get three losses in each gap")
     func users() {
         var gaps = SyncGaps()

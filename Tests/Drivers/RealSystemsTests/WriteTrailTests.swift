@@ -246,6 +246,17 @@ struct WriteTrailTests {
         #expect(lose(after: evidence) { $0.sync() }.evidence.gap == nil)
     }
 
+    @Test("after a first loss in a gap, the second follows an answer, and can't complete the evidence")
+    func answerAfterCut() {
+        var evidence = SyncEvidence()
+        var trail = WriteTrail(Self.writes, members: 1, after: evidence, seed: 0)
+        trail.cutGaps = [SyncGap(kind: 1, syncs: 1, after: "/log", before: "/log")]
+        evidence.add(trail)
+        let second = lose(after: evidence) { $0.sync() }.evidence
+        #expect(evidence.isAnswerDue && !second.isAnswerDue && second.needsLoss)
+        #expect(lose(after: second) { $0.sync() }.evidence.gap == nil)
+    }
+
     @Test("a gap that was spared prevents a pass until it has had a loss")
     func spared() {
         let gap = SyncGap(kind: 1, syncs: 1, after: "/log", before: "/log")
@@ -274,6 +285,13 @@ struct WriteTrailTests {
         let first = lose { $0.sync(leaving: $0.number == 2 ? ["/log"] : []) }.evidence
         #expect(first.gap?.hasPrefix("a cas was answered with unsynced changes in $DATA/log") == true)
         #expect(lose(after: first) { $0.sync() }.evidence.gap == nil)
+    }
+
+    @Test("a later loss comes at once when a write leaves changes")
+    func atFirstSight() {
+        let first = lose { $0.sync(leaving: $0.number == 2 ? ["/log"] : []) }.evidence
+        let second = lose(after: first) { $0.sync(leaving: $0.number == 6 ? ["/log"] : []) }
+        #expect(second.last.number == 6 && second.evidence.tested == [.unsynced(kind: "a delete", file: "$DATA/log")])
     }
 
     @Test("a node between two syncs is only behind if a majority has finished")

@@ -1,6 +1,6 @@
 /// What the members' disks had of one write at the moment of its answer.
 struct FollowedWrite {
-    /// A file of one member. The segments of a log, and other files that differ only by numbers, count as one.
+    /// A file of one member. The segments of a log, and other files that differ only by numbers or hashes, count as one.
     struct File: Hashable {
         let member: Int
         let name: String
@@ -8,7 +8,8 @@ struct FollowedWrite {
         init(_ path: String, of member: Int) {
             self.member = member
             var name = "$DATA"
-            for character in path where !character.isNumber || name.last != "*" {
+            let hashes = path.replacing(/[0-9a-f]{6,}/) { $0.output.contains(where: \.isNumber) ? "0" : $0.output }
+            for character in hashes where !character.isNumber || name.last != "*" {
                 name.append(character.isNumber ? "*" : character)
             }
             self.name = name

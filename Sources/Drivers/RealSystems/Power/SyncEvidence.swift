@@ -34,15 +34,21 @@ struct SyncEvidence {
     /// Whether only a batch is left to test.
     var needsBatch: Bool { isComplete && untested.isEmpty && !areBatchesTested }
 
+    /// Whether the next loss should ignore all gaps. A store may have so many that no loss would ever follow an answer.
+    var isAnswerDue: Bool { losses == 1 && isCut }
+
     /// Whether another loss could bring a pass nearer.
     var needsLoss: Bool { lastingDoubt == nil && openTest != nil && fruitlessLosses < Self.mostFruitlessLosses }
 
     mutating func add(_ trail: WriteTrail) {
         let earlier = testCount
+        let hasSoughtGaps = !isAnswerDue && trail.sparedGaps.isEmpty
         isCut = !trail.cutGaps.isEmpty
         gaps = trail.gaps
         gaps.note(lossIn: trail.cutGaps)
-        sparedGaps = sparedGaps.union(trail.sparedGaps).subtracting(trail.cutGaps)
+        sparedGaps = sparedGaps.union(trail.sparedGaps).subtracting(trail.cutGaps).filter { [gaps] in
+            $0.kind != SyncGap.backgroundKind || !gaps.openGaps(from: [$0.after], to: [$0.before]).isEmpty
+        }
         losses += 1
         if !isCut { uncutLosses += 1 }
         lateFile = lateFile ?? trail.lateFile
@@ -51,7 +57,7 @@ struct SyncEvidence {
         if let suspicion = trail.batches.suspicion { clearedSuspicions.insert(suspicion) }
         areWritesRead = trail.writes.areRead
         writes += trail.count
-        isComplete = !isCut && trail.sparedGaps.isEmpty && (isComplete || trail.isComplete)
+        isComplete = !isCut && hasSoughtGaps && (isComplete || trail.isComplete)
         tested.formUnion(trail.testedDoubts)
         untested = trail.lastingDoubts.subtracting(tested)
         unsyncedKind = trail.unsyncedKind ?? unsyncedKind

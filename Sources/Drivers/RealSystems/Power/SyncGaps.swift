@@ -2,7 +2,10 @@
 ///
 /// A loss of power at an answer never shows how a half-done write is recovered, so each gap needs a loss of its own.
 struct SyncGap: Hashable {
-    /// The kind of write, or ``FollowedWrite/batchKind``.
+    /// Stands for work that no answer waits for, such as a checkpoint.
+    static let backgroundKind = -2
+
+    /// The kind of write, ``FollowedWrite/batchKind`` or ``backgroundKind``.
     let kind: Int
     /// The number of syncs before it.
     let syncs: Int
@@ -40,6 +43,14 @@ struct SyncGaps {
         return Set(all.filter { losses[$0, default: 0] < neededLosses(in: $0) })
     }
 
+    /// The gaps between the syncs of different files, without the pairs that any loss has come between.
+    func openGaps(from earlier: Set<String>, to next: Set<String>) -> Set<SyncGap> {
+        let all = earlier.flatMap { after in
+            next.subtracting([after]).map { SyncGap(kind: SyncGap.backgroundKind, syncs: 1, after: after, before: $0) }
+        }
+        return Set(all.filter { gap in !losses.keys.contains { $0.after == gap.after && $0.before == gap.before } })
+    }
+
     mutating func note(lossIn gaps: Set<SyncGap>) {
         for gap in gaps { losses[gap, default: 0] += 1 }
     }
@@ -47,7 +58,7 @@ struct SyncGaps {
     private func neededLosses(in gap: SyncGap) -> Int {
         // The users' own writes differ, and only some may be at risk.
         guard gap.kind == FollowedWrite.batchKind else { return spansKeys ? 3 : 1 }
-        let ofSingles = losses.keys.filter { $0.kind != FollowedWrite.batchKind }
+        let ofSingles = losses.keys.filter { $0.kind >= 0 }
         if ofSingles.contains(where: { $0.before == gap.before }) { return 1 }
         // A batch that is synced in parts is often split between two writes, which does no harm.
         return max(1, 12 >> (gap.syncs - 1))

@@ -27,6 +27,8 @@ struct WriteFollower {
     /// Whether the trail only notes the first gap that it meets. The only loss of a trial tests more at an answer.
     let sparesGaps: Bool
     var sparedGaps: Set<SyncGap> = []
+    /// By member, the files of the latest syncs that have passed.
+    var latestFiles: [Int: Set<String>] = [:]
     /// For each write, the time from its last sync to its answer.
     var answerTimes: [UInt64] = []
     /// When the latest answer was seen, in nanoseconds since 1970.
@@ -74,12 +76,23 @@ struct WriteFollower {
         }
     }
 
-    private func pass(_ member: Int) throws {
+    private mutating func pass(_ member: Int) throws {
         let state = power.state.value
         if state.evidence.lateFile == nil, let path = state.withholdings[member]?.lateFile {
             throw LateSync(path: path)
         }
+        let files = state.withholdings[member]?.waitingFiles ?? []
+        try meet(state.evidence.gaps.openGaps(from: latestFiles[member] ?? [], to: files))
+        latestFiles[member] = files
         try cluster.passSyncs(of: member, power)
+    }
+
+    private var seeksGaps: Bool { sparedGaps.isEmpty && !power.state.value.evidence.isAnswerDue }
+
+    private mutating func meet(_ gaps: Set<SyncGap>) throws {
+        guard !gaps.isEmpty, seeksGaps else { return }
+        guard sparesGaps else { throw Cut(gaps: gaps) }
+        sparedGaps = gaps
     }
 
     /// Stops members that have files with `O_DSYNC`, since any further write to one could save the last write.
@@ -166,7 +179,9 @@ struct WriteFollower {
         return nil
     }
 
-    private func endBatch(since marks: Marks, rotation: Int, _ progress: BlackoutProgress, in trail: inout WriteTrail)
+    private mutating func endBatch(
+        since marks: Marks, rotation: Int, _ progress: BlackoutProgress, in trail: inout WriteTrail
+    )
         throws -> FollowedWrite?
     {
         // A member may be about to write the rest, or to sync if the answers didn't need it.
@@ -227,7 +242,7 @@ struct WriteFollower {
     }
 
     /// The members' work on earlier writes must not count for the next one.
-    private func letCatchUp(rounds: Int = 4) throws {
+    private mutating func letCatchUp(rounds: Int = 4) throws {
         for _ in 0..<rounds {
             let waiting = power.waitingMembers(among: struck)
             if waiting.isEmpty { break }
@@ -278,15 +293,14 @@ struct WriteFollower {
             if progress.open != earlier?.open || progress.replacements != earlier?.replacements { passed = [] }
             earlier = progress
             var open: [Int: Set<SyncGap>] = [:]
-            if let kind, !hasBacklog, sparedGaps.isEmpty {
+            if let kind, !hasBacklog, seeksGaps {
                 for (member, files) in waiting {
                     open[member] = gaps.openGaps(in: kind, after: passed, before: (member, files))
                 }
             }
             let allowed = waiting.keys.sorted().filter { open[$0, default: []].isEmpty }
             if allowed.isEmpty, !waiting.isEmpty, MonotonicClock.now() > turns.latest + stallNanoseconds {
-                guard sparesGaps else { throw Cut(gaps: Set(open.values.joined())) }
-                sparedGaps = Set(open.values.joined())
+                try meet(Set(open.values.joined()))
             }
             guard let member = turns.next(among: allowed, at: MonotonicClock.now()) else { continue }
             try pass(member)

@@ -101,12 +101,18 @@ struct WriteTrail {
     mutating func goesOn(after write: FollowedWrite, timeShare: Double) -> Bool {
         append(write)
         if !earlier.needsBatch { batches.singles.writes.append(write) }
-        let isForced = write.synced.isEmpty || isLate
+        let isForced = write.synced.isEmpty || isLate || testsOpenDoubt
         isLate = count >= writes.most || timeShare >= Self.longest
         let isDue = isForced || isLate || isReady(timeShare: timeShare)
         wantsLastBatch = isDue && !isForced && prefersBatch
         hasEnded = isDue && !wantsLastBatch
         return !hasEnded
+    }
+
+    /// Whether a loss now would test a doubt, which may not come again. The first trail waits for a better write.
+    private var testsOpenDoubt: Bool {
+        guard earlier.uncutLosses > 0, let last = steps.last else { return false }
+        return openDoubts.contains { tests($0, after: last) }
     }
 
     private mutating func isReady(timeShare: Double) -> Bool {
