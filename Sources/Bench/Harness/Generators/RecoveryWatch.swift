@@ -5,10 +5,14 @@ struct RecoveryWatch {
     /// The answers in a row that each kind needs.
     private let needed: [String: UInt64]
     /// Each kind's counts at the end of its latest turn with a failure.
-    private var atFailure: [String: OvertimeCount] = [:]
+    private var atFailure: [String: OvertimeCount]
     private(set) var served: Set<String> = []
 
-    init(needing needed: [String: UInt64]) { self.needed = needed }
+    /// - Parameter earlier: the counts of turns that it hasn't followed.
+    init(needing needed: [String: UInt64], after earlier: [String: OvertimeCount] = [:]) {
+        self.needed = needed
+        atFailure = earlier
+    }
 
     var isOver: Bool { served.count == needed.count }
 

@@ -23,7 +23,7 @@ extension TrialLoad {
         // A turn has at least one arrival.
         let gap = plan.offeredPerSecond.map { UInt64(min(1e10, 2e9 / $0)) } ?? 0
         let length = max(Self.overtimeTurnNanoseconds, gap)
-        var watch = RecoveryWatch(needing: needed)
+        var watch = RecoveryWatch(needing: needed, after: needed.isEmpty ? [:] : status().overtime)
         while !watch.isOver, !patience.isOver, failure == nil, waitForRest() {
             var turn = LoadTurn(warmUpNanoseconds: length, windowNanoseconds: 0, seed: plan.seed)
             turn.isOvertime = true

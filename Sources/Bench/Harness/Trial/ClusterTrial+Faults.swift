@@ -24,12 +24,17 @@ extension ClusterTrial {
         let end = MonotonicClock.now() + losses.longestNanoseconds
         while seen.furtherLosses.count < FurtherLosses.most, MonotonicClock.now() < end, needsLoss, load.waitForRest() {
             if seen.furtherLosses.isEmpty { environment.interruption.report(losses.notice) }
+            let needed = seen.answersBetweenLosses
+            guard load.goOn(untilServed: needed, environment.interruption).count == needed.count else {
+                seen.load?.lacksLaterService = true
+                break
+            }
             inject(losses)
             deployment.abilities.redirectClients?()
         }
         guard case let count = seen.furtherLosses.count, count > 0 else { return }
         let times = count == 1 ? "once more" : "\(count) more times"
-        seen.notes.append("all nodes lost power \(times) after the window; the verdict covers that, and no figure does")
+        seen.notes.append("all nodes lost power \(times) after the window, which counts in no figure")
     }
 
     private var furtherLosses: FurtherLosses? { FurtherLosses(after: plan, isSearch: environment.isSearch) }
@@ -44,7 +49,9 @@ extension ClusterTrial {
     private func inject(_ losses: FurtherLosses) {
         let start = load.begin(losses.turn(seen.furtherLosses.count))()
         load.testEarlierStakes()
-        var target = faultTarget(after: seen.faults.count + seen.furtherLosses.joined().count) { [load] fault in
+        let label = "further power-off \(seen.furtherLosses.count + 1) of at most \(FurtherLosses.most)"
+        var target = faultTarget(after: seen.faults.count + seen.furtherLosses.joined().count) { [self] fault in
+            environment.live?.strike(label)
             if fault?.isRestart == true { load.releaseUsers() }
         }
         target.lossRole = .further

@@ -8,10 +8,16 @@ package enum BlackoutRole: Sendable, Codable, Equatable {
     case leading
     /// Several that go out together, each from another client.
     case overlapping(count: Int)
-    /// One that overlaps the leading write, and has its key.
+    /// One that overlaps the leading write and has its key, and two that share another key.
     case rival
 
-    package var count: Int { if case .overlapping(let count) = self { count } else { 1 } }
+    package var count: Int {
+        switch self {
+        case .alone, .leading: 1
+        case .overlapping(let count): count
+        case .rival: 3
+        }
+    }
 }
 
 /// The writes that a ``Blackout`` can ask for.

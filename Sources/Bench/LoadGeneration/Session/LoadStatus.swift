@@ -147,7 +147,7 @@ extension LoadSession {
             offered: recorder.account.offered, mayHaveWritten: load.mayHaveWritten, serverErrors: serverErrors,
             unusedServers: driver.unusedServers, pausedHolder: pausedHolder,
             lacksFinalState: phase == .ended && (lacksFinalReads || (scripts.lacksAnswers && !lacksRewrites)),
-            hasFinalReads: hasFinalReads, lacksRewrites: lacksRewrites,
+            hasFinalReads: hasFinalReads, lacksRewrites: lacksRewrites || stakes?.hasStuckKey == true,
             malformedAnswers: malformedAnswers + unreadAnswers,
             knowsWrites: service.knowsWrites,
             isStaking: stakes?.isPlacing(at: MonotonicClock.now()) == true, drainingUsers: drainingUsers,

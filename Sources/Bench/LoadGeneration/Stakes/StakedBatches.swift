@@ -37,6 +37,18 @@ final class StakedBatches<Operation> {
         return answers == 2 ? leading.first?.read : nil
     }
 
+    /// Two puts of one new key. A batch may keep only one of them, and then it must be the one that reads return.
+    func pair(of series: [Stake]) -> [Write?] {
+        guard series.count > 1 else { return [nil, nil] }
+        var open = 2
+        return series.prefix(2).map { stake in
+            Write(stake: stake, isNewPut: false) {
+                open -= 1
+                return open == 0 ? stake.read : nil
+            }
+        }
+    }
+
     /// Nil if no series is left.
     func next(by client: Int, drawing draw: () -> [Stake]) -> Write? {
         if let stake = ready.removeValue(forKey: client) { return Write(stake: stake, isNewPut: false) }

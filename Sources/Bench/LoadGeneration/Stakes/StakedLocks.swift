@@ -50,6 +50,7 @@ final class StakedLocks: Stakes {
 
     func place(before fault: Int, at now: UInt64) {
         comingFault = (fault, now)
+        let isServing = all.isEmpty || testingDeadline > 0
         testingDeadline = 0
         ofBlackout = []
         let lease = plan.workload.leaseNanoseconds
@@ -58,7 +59,7 @@ final class StakedLocks: Stakes {
         latestFault = fault
         if let latest = all.last, isAgain ? latest.isWanted : !latest.isOver, now < latest.began + lease / 4 { return }
         guard let slot = freeSlot else { return }
-        deadline = now + plan.pace.timeout(all.isEmpty ? Self.wait.first : Self.wait.later)
+        deadline = now + plan.pace.timeout(isServing ? Self.wait.first : Self.wait.later)
         let lock = StakedLock(slot: slot, lease: lease, timeout: plan.timeoutNanoseconds, requests, at: now)
         all.append(lock)
         lock.take(at: now, until: deadline)
@@ -186,6 +187,8 @@ final class StakedLocks: Stakes {
         guard now < end, !(all + early).allSatisfy(\.isOver) else { return done() }
         requests.setAlarm(now + Self.lookNanoseconds) { [self] in wait(at: $0, until: end, then: done) }
     }
+
+    var hasStuckKey: Bool { false }
 
     var heldAcross: Set<Int>? { Set(all.flatMap(\.testedFaults)) }
 }

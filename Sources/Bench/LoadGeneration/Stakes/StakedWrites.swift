@@ -21,6 +21,7 @@ final class StakedWrites<Operation>: Stakes {
     /// The further series of all blackouts. The sources have values for 10,000 series.
     private static var mostOfBlackouts: Int { 8_000 }
     private static var mostEarly: Int { 1_000 }
+    private static var mostEarlyReads: Int { 64 }
     private static var mostFailures: Int { 16 }
     /// The time in which a fault takes effect.
     private static var strikeNanoseconds: UInt64 { .milliseconds(50) }
@@ -42,6 +43,9 @@ final class StakedWrites<Operation>: Stakes {
     private var failures = 0
     /// The number of its latest write, unless that has been answered.
     private var unanswered: Int?
+    /// Another put of that write's key, if that is new.
+    private var sequel: Stake?
+    private(set) var hasStuckKey = false
     private let send: Send
     private let plan: PlannedTrial
     private let waitNanoseconds: UInt64
@@ -122,7 +126,11 @@ final class StakedWrites<Operation>: Stakes {
         switch role {
         case .alone: return advanceSeries(then: done)
         case .leading: sendInBatch(batches.lead(seriesOfBatch()), by: failures, then: done)
-        case .rival: sendInBatch(batches.rival(), by: plan.clients(beside: failures, count: 1)[0], then: done)
+        case .rival:
+            let writes = [batches.rival()] + batches.pair(of: seriesOfBatch())
+            for (write, client) in zip(writes, plan.clients(beside: failures, count: role.count)) {
+                sendInBatch(write, by: client, then: done)
+            }
         case .overlapping(let count):
             for client in plan.clients(beside: failures, count: count) {
                 sendInBatch(batches.next(by: client, drawing: seriesOfBatch), by: client, then: done)
@@ -166,11 +174,13 @@ final class StakedWrites<Operation>: Stakes {
         placed.append(next)
         let number = placed.count
         unanswered = number
+        sequel = rest.startIndex == 0 ? rest.dropFirst().first : nil
         // A client that gets answers makes the next write too.
         send(next.write, failures) { [self] isAnswered in
             // After a failure, the later writes of the series might change nothing.
             guard isAnswered, unanswered == number else { return done(.prepared) }
             unanswered = nil
+            sequel = nil
             if rest.count > 1 { later.append(rest.dropFirst()) }
             done(.written(marker: next.marker))
         }
@@ -186,7 +196,28 @@ final class StakedWrites<Operation>: Stakes {
         return next.map { ($0.write, [$0.read, $0.contender].compactMap { $0 }) }
     }
 
-    func testEarlier(at now: UInt64) {}
+    /// A write that one recovery has lost may come back with the next, so the latest keys are read now.
+    func testEarlier(at now: UInt64) {
+        let latest = placed.suffix(Self.mostEarlyReads)
+        var open = latest.count
+        deadline = now + 3 * plan.timeoutNanoseconds
+        for (place, stake) in latest.enumerated() {
+            send(stake.read, place) { [self] _ in
+                open -= 1
+                if open == 0 { sendSequel() }
+            }
+        }
+    }
+
+    /// Recovery may have kept the lock of a write that it has undone.
+    private func sendSequel() {
+        guard let next = sequel.take(), deadline > MonotonicClock.now() else { return deadline = 0 }
+        placed.append(next)
+        send(next.write, 0) { [self] isAnswered in
+            if !isAnswered { hasStuckKey = true }
+            deadline = 0
+        }
+    }
 
     func isPlacing(at now: UInt64) -> Bool { now < deadline }
 

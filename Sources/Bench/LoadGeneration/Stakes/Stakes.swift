@@ -19,8 +19,11 @@ protocol Stakes: AnyObject {
     /// May stake something that a checkpoint or a finished log has to keep until a loss of power.
     func placeEarly(at now: UInt64)
 
-    /// Tests now what has to make room for the stakes of another loss of power.
+    /// Tests now what another loss of power could hide, or what has to make room for its stakes.
     func testEarlier(at now: UInt64)
+
+    /// Whether that has found a key that takes no write.
+    var hasStuckKey: Bool { get }
 
     /// Whether the next fault should wait.
     func isPlacing(at now: UInt64) -> Bool

@@ -60,7 +60,8 @@ struct Evidence {
     private func idlePowerLoss(_ load: LoadObservation, _ servers: ServerObservation) -> String? {
         guard let reason = servers.idlePowerLoss else { return nil }
         let hasRestart = record.plan.faults.contains { $0.form?.isRestart == true }
-        guard load.isShortOfNodes, !hasRestart else { return reason }
+        // Its advice to add faults would hide a service that hasn't come back.
+        guard load.isShortOfNodes, !hasRestart else { return lostService ?? stuckKey(load) ?? reason }
         return "no node restarted after the loss of power, so no lost write could show; add 'for 1s' to the fault"
     }
 
@@ -73,15 +74,16 @@ struct Evidence {
     }
 
     private func lostLaterService(_ load: LoadObservation) -> String? {
-        load.lacksLaterService ? "service didn't come back after a further loss of power" : nil
+        load.lacksLaterService ? "service didn't come back in full after a loss of power" : nil
     }
 
     private func unstakedLoss(_ load: LoadObservation) -> String? {
         guard let held = load.heldAcross else { return nil }
         var first = record.faults.count
         for loss in block.furtherLosses {
-            guard held.contains(first) else {
-                return "no lock was held across a further loss of power and asked for afterwards; try a longer --lease"
+            guard !held.isDisjoint(with: first..<first + loss.count) else {
+                return
+                    "no lock was held across one of the further losses of power and asked for afterwards; try a longer --lease"
             }
             first += loss.count
         }
@@ -180,6 +182,8 @@ struct Evidence {
     private func unreadWrites(_ load: LoadObservation) -> String? {
         guard load.finalReads != .answered, block.needsFinalReads else { return nil }
         guard !record.isInterrupted || record.allOperations.servedShare < 1 else { return nil }
+        // The interruption may have come between a further loss and its restart.
+        if record.isInterrupted, !block.furtherLosses.isEmpty { return nil }
         if load.finalReads == .unanswered {
             // A restart may have been planned.
             if load.isShortOfNodes, let missedFault { return missedFault }

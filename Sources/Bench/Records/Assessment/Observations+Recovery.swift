@@ -30,6 +30,19 @@ extension Observations {
         return needed
     }
 
+    /// The same before each further loss of power, for all kinds that are frequent. Its restart would free a stuck key.
+    package var answersBetweenLosses: [String: UInt64] {
+        // A lost holder keeps its lock for a lease.
+        guard measured.plan.family != .locks else { return [:] }
+        let seconds = Double(max(1, measured.windowNanoseconds)) / 1e9
+        var needed: [String: UInt64] = [:]
+        for operation in measured.operations {
+            let perSecond = min(Double(operation.completed) / seconds, Self.mostNeededAnswers / 2)
+            if perSecond >= 5 { needed[operation.kind] = UInt64(perSecond) }
+        }
+        return needed
+    }
+
     /// Whether the verdict needs the service to be back. Otherwise a lasting outage only makes the trial invalid.
     ///
     /// A product or one of our algorithms may be meant to stay down without its nodes.

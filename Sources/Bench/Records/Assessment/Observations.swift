@@ -80,7 +80,7 @@ package struct LoadObservation: Sendable {
     package var servedInOvertime: Set<String> = []
     /// The time from the window's end until that load ended.
     package var overtimeNanoseconds: UInt64 = 0
-    /// Whether no write was served after the last of the further losses of power.
+    /// Whether the further losses of power have ended because service didn't come back in full.
     package var lacksLaterService = false
     /// Whether clients stay with a node that fails, because the promise holds only then.
     package var pinsClients = false

@@ -33,10 +33,17 @@ struct UnfinishedWriteTests {
     }
 
     @Test(
-        "the power goes between the syncs of a large transaction, of a batch, and of each kind of write",
-        arguments: Tier.sample(1, of: ["large", "chunked", "erasing"]))
+        "a loss shows what a long write, a batch or a checkpoint has left half done",
+        arguments: Tier.sample(1, of: ["large", "chunked", "erasing", "coalescing", "checkpointing"]))
     func gaps(way: String) async throws {
-        let run = try await run(way == "erasing" ? Self.store : Self.transactions, way: way)
+        let run = try await run(["large", "chunked"].contains(way) ? Self.transactions : Self.store, way: way)
         #expect(run.result.status == 4, "\(run.result.testDescription)")
+    }
+
+    @Test("a further loss doesn't hide a key that recovery has left locked")
+    func stuckKey() async throws {
+        let run = try await run(Self.store, way: "locking")
+        let reason = run.records.first?.verdict.reason
+        #expect(reason?.contains("took no write") == true, "\(run.result.testDescription)")
     }
 }

@@ -5,6 +5,9 @@
 - large: the rows of a transaction with more than two are synced in two parts.
 - chunked: those of a batch are synced five at a time, but a transaction alone in one part.
 - erasing: a cas syncs the removal of the old value first. A put syncs a harmless row first.
+- coalescing: a batch logs only the first row of each key.
+- locking: a request syncs its keys first. If recovery finds no more, they take no write until the next start.
+- checkpointing: after every tenth commit, the log's length is synced before the copy that replaces that part.
 """
 
 import json
@@ -16,7 +19,13 @@ from small_http import serve
 
 way = os.environ["WAY"]
 log = os.open(os.environ["DATA"] + "/log", os.O_RDWR | os.O_CREAT | os.O_APPEND)
-data = dict(json.loads(line) for line in os.pread(log, 64 << 20, 0).splitlines())
+length, copy = (os.open(f"{os.environ['DATA']}/{name}", os.O_RDWR | os.O_CREAT) for name in ("length", "copy"))
+logged = os.pread(copy, 64 << 20, 0) + os.pread(log, 64 << 20, int(os.pread(length, 20, 0) or 0))
+data = dict(json.loads(line) for line in logged.splitlines())
+stuck = set(data.pop("locked", None) or [])
+if stuck:
+    os.write(log, b'["locked", null]\n')
+    os.fdatasync(log)
 lock = threading.Lock()
 waiting = queue.Queue()
 
@@ -25,12 +34,25 @@ def parts(batch):
     rows = [row for own, _ in batch for row in own]
     if way == "chunked" and sum(1 for own, _ in batch if own) > 1:
         return [rows[start : start + 5] for start in range(0, len(rows), 5)]
+    if way == "coalescing":
+        return [list(dict(reversed(rows)).items())]
+    if way == "locking" and rows:
+        return [[("locked", [key for key, _ in rows])], [*rows, ("locked", None)]]
     if way == "large":
         return [part for own, _ in batch for part in (own[:2], own[2:])]
     return [[row] for row in rows] if way == "erasing" else [rows]
 
 
+def checkpoint():
+    rows = os.pread(log, 64 << 20, 0)
+    os.pwrite(copy, rows, 0)
+    os.pwrite(length, b"%20d" % len(rows), 0)
+    os.fdatasync(length)
+    os.fdatasync(copy)
+
+
 def commit():
+    commits = 0
     while True:
         batch = [waiting.get()]
         if way not in ("large", "erasing"):
@@ -40,6 +62,10 @@ def commit():
             os.fdatasync(log)
         for _, done in batch:
             done.set()
+        commits += any(own for own, _ in batch)
+        if way == "checkpointing" and commits == 10:
+            commits = 0
+            checkpoint()
 
 
 def transact(steps):
@@ -70,6 +96,8 @@ def handle(key, body, _):
     done = threading.Event()
     with lock:
         rows, answer = apply(key, body)
+        if stuck & dict(rows).keys():
+            return 503, ""
         data.update(rows)
         waiting.put((rows, done))
     if rows or body is None or way != "revealing":
