@@ -49,8 +49,8 @@ final class SignalWatch {
         for number in signals { sigaddset(&wanted, number) }
         pthread_sigmask(SIG_UNBLOCK, &wanted, nil)
         for number in signals {
-            signal(number) { _ in
-                var byte: UInt8 = 1
+            signal(number) { caught in
+                var byte = UInt8(truncatingIfNeeded: caught)
                 _ = Glibc.write(SignalWatch.pipeEnd, &byte, 1)
             }
         }
@@ -71,7 +71,7 @@ final class SignalWatch {
     private nonisolated static func handler(
         _ interruption: Interruption, _ message: String, reading descriptor: Int32
     ) -> @Sendable () -> Void {
-        let firstTime = Atomic<UInt64>(0)
+        let first = Mutex<(signal: UInt8, time: UInt64)>((0, 0))
         return {
             var byte: UInt8 = 0
             while Glibc.read(descriptor, &byte, 1) == 1 {
@@ -79,12 +79,13 @@ final class SignalWatch {
                     // A batch system signals each of a job's processes, so rank 0 hears of one signal many times.
                     if Launch.job != nil { continue }
                     // GNU timeout signals the process, and then its group.
-                    if MonotonicClock.now() < firstTime.load(ordering: .relaxed) + .milliseconds(50) { continue }
+                    let earlier = first.withLock { $0 }
+                    if byte == earlier.signal, MonotonicClock.now() < earlier.time + .milliseconds(50) { continue }
                     for words in interruption.lastWords { Terminal.note("warning: \(words)") }
                     _exit(ExitStatus.interrupted.rawValue)
                 }
                 Terminal.note(message)
-                firstTime.store(MonotonicClock.now(), ordering: .relaxed)
+                first.withLock { $0 = (byte, MonotonicClock.now()) }
             }
         }
     }
