@@ -30,11 +30,21 @@ extension ManagedCluster {
         // A gap tests only the recovery. More writes would be left in doubt, and a bank can't tell many apart.
         isAtOnce = stakes.role == .further && !trail.cutGaps.isEmpty
         if writes.hasWitnesses, !isAtOnce {
-            load.witnessWrites(after: power.stepNanoseconds)
-            let patience = Patience(nanoseconds: 3 * power.stepNanoseconds / 2, isCancelled: isCancelled)
-            while !patience.isOver { Pause.milliseconds(5) }
+            witnessWrites(of: load, power, slowestAnswer: follower.answerTimes.max() ?? 0)
         }
         return (files, isAtOnce)
+    }
+
+    private func witnessWrites(of load: any BlackoutLoad, _ power: PowerSupply, slowestAnswer: UInt64) {
+        func wait(_ nanoseconds: UInt64) {
+            let patience = Patience(nanoseconds: nanoseconds, isCancelled: isCancelled)
+            while !patience.isOver { Pause.milliseconds(5) }
+        }
+        // The users of the last batch may still be thinking, and a busy server takes longer to apply their writes.
+        let delay = power.stepNanoseconds + min(2 * slowestAnswer, 2 * power.stepNanoseconds)
+        wait(2 * power.stepNanoseconds / 3)
+        load.witnessWrites(after: delay)
+        wait(3 * delay / 2)
     }
 
     /// Passes syncs for the time of a step, or until some have passed. An operation may need several, one after the other.
