@@ -200,7 +200,8 @@ final class StakedWrites<Operation>: Stakes {
     func testEarlier(at now: UInt64) {
         let latest = placed.suffix(Self.mostEarlyReads)
         var open = latest.count
-        deadline = now + 3 * plan.timeoutNanoseconds
+        // Each request has its timeout. A loss that came sooner would leave the keys untested.
+        deadline = .max
         for (place, stake) in latest.enumerated() {
             send(stake.read, place) { [self] _ in
                 open -= 1
@@ -211,7 +212,7 @@ final class StakedWrites<Operation>: Stakes {
 
     /// Recovery may have kept the lock of a write that it has undone.
     private func sendSequel() {
-        guard let next = sequel.take(), deadline > MonotonicClock.now() else { return deadline = 0 }
+        guard let next = sequel.take() else { return deadline = 0 }
         placed.append(next)
         send(next.write, 0) { [self] isAnswered in
             if !isAnswered { hasStuckKey = true }
