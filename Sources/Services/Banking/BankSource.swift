@@ -47,7 +47,7 @@ public struct BankSource: OperationSource {
     }
 
     /// The upper half of the ids of a user's transfers.
-    private static func number(of user: Int, in options: WorkloadOptions) -> UInt32 {
+    static func number(of user: Int, in options: WorkloadOptions) -> UInt32 {
         (salt(options) &+ UInt32(truncatingIfNeeded: user + 1)) & 0x7FFF_FFFF
     }
 
@@ -71,7 +71,7 @@ public struct BankSource: OperationSource {
         kinds(options).contains { $0 == .local || $0 == .payout }
     }
 
-    private static func customers(_ options: WorkloadOptions) -> Int {
+    static func customers(_ options: WorkloadOptions) -> Int {
         let most = Int(BankOperation.accountLimit)
         return min(max(2, options.keyCount), hasSecondAccounts(options) ? most / 2 - stride : most)
     }

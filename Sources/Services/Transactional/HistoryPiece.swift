@@ -8,8 +8,8 @@ struct HistoryPiece: Sendable {
     /// The values with which the piece begins, and those of the scans in it.
     private var start: [Int64: StoredValue] = [:]
     private var scanned: [Int64: StoredValue] = [:]
-    /// When the scans of these values began.
-    private var scanTimes: [Int64: UInt64] = [:]
+    /// What each scan of a key has read, and when it began. A later write could hide a loss from the last one.
+    private var scans: [Int64: [(value: StoredValue, time: UInt64)]] = [:]
     private var appends = 0
     /// The most elements that a list has gained in the piece, by an answer.
     private var growth = (elements: 0, key: Int64(0))
@@ -80,7 +80,9 @@ struct HistoryPiece: Sendable {
                     wrongBalance ?? "\(KeySpace.words(for: step.key)) was read with a balance that was never written"
             case .account, .register: addValue(answer, at: step.key)
             }
-            if plan.isScan { (scanned[step.key], scanTimes[step.key]) = (answer, time.0) }
+            guard plan.isScan else { continue }
+            scanned[step.key] = answer
+            scans[step.key, default: []].append((answer, time.0))
         }
         end(.committed)
     }
@@ -135,21 +137,24 @@ struct HistoryPiece: Sendable {
 
     /// The number of committed writes that a later scan of their key didn't find, nor any that followed them.
     var missedWrites: Int {
-        let finals = history.keys.map { key in scanned[key].map { (value: $0, time: scanTimes[key] ?? 0) } }
+        let scansByPlace = history.keys.map { scans[$0] ?? [] }
         var missed = 0
         for transaction in history.transactions where transaction.outcome == .committed {
             let steps = history.steps[transaction.steps]
             for write in steps where write.isWriting {
-                guard let (value, time) = finals[Int(write.key)], transaction.returned < time else { continue }
                 let before = start[history.keys[Int(write.key)]] ?? StoredValue()
-                // The loads read a register before they write it, and an append is answered with the list.
-                let isBehind = steps.contains { read in
-                    read.key == write.key
-                        && (read.kind == .readList && read.value > value.length - before.length
-                            || read.kind == .readValue && read.value == value.elements.first
-                                && !steps.contains { $0.isWriting && $0.value == read.value })
+                let isMissed = scansByPlace[Int(write.key)].contains { value, time in
+                    guard transaction.returned < time else { return false }
+                    // The loads read a register before they write it, and an append is answered with the list.
+                    let isBehind = steps.contains { read in
+                        read.key == write.key
+                            && (read.kind == .readList && read.value > value.length - before.length
+                                || read.kind == .readValue && read.value == value.elements.first
+                                    && !steps.contains { $0.isWriting && $0.value == read.value })
+                    }
+                    return value == before || isBehind
                 }
-                if value == before || isBehind { missed += 1 }
+                if isMissed { missed += 1 }
             }
         }
         return missed

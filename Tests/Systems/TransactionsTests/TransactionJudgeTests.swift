@@ -116,6 +116,20 @@ struct TransactionJudgeTests {
         #expect(unanswered.judge.heldCount > 0 && unanswered.verdict == .correct)
     }
 
+    @Test("the renewal of all keys hides no lost write", arguments: mixes, [false, true])
+    func renewal(mix: String, isLost: Bool) throws {
+        var run = try SerialRun(mix, level: .readCommitted)
+        run.run(100)
+        if isLost { run.values = [:] }
+        let writes = TransactionPlan.writesToFirstKeys(options: run.options)
+        for read in writes.flatMap(\.readsBeforeRenewal) { run.perform(read) }
+        for (serial, write) in writes.enumerated() {
+            run.perform(try #require(write.renewal(serial: serial + 1, users: 1, options: run.options)))
+        }
+        run.finish()
+        #expect(run.verdict.isCorrect == !isLost, "\(run.verdict)")
+    }
+
     @Test("a store that keeps no write isn't correct at any level", arguments: mixes, [8, 1_000_000])
     func forgetful(mix: String, keys: Int) throws {
         var honest = try SerialRun(mix, level: .readCommitted, keys: keys)
