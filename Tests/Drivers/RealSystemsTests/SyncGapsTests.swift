@@ -65,7 +65,7 @@ struct SyncGapsTests {
         var gaps = SyncGaps()
         _ = losses(in: 0, syncing: hasSingleGap ? ["log", "log"] : ["log"], &gaps)
         let depths = losses(in: Self.batch, syncing: Array(repeating: "log", count: 30), &gaps)
-        #expect(Set(depths) == Set(1...8))
+        #expect(Set(depths) == Set(1...29))
         #expect(depths.count { $0 == 1 } == (hasSingleGap ? 1 : 12))
     }
 

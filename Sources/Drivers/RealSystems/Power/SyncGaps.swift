@@ -21,9 +21,6 @@ typealias PassedSyncs = [(member: Int, files: Set<String>)]
 ///
 /// A sync that may end an untested gap is held. If no answer comes without it, the power goes at once.
 struct SyncGaps {
-    /// The gaps of a batch from here on count as one.
-    private static let deepestOfBatch = 8
-
     /// Whether one write may change several keys, and so be half done at several members.
     var spansKeys = false
     private var losses: [SyncGap: Int] = [:]
@@ -36,9 +33,8 @@ struct SyncGaps {
         // Otherwise another member has synced only a copy of the write, or another write.
         let earlier = spansKeys && !isBatch ? passed : passed.filter { $0.member == next.member }
         guard let last = earlier.last else { return [] }
-        let syncs = isBatch ? min(earlier.count, Self.deepestOfBatch) : earlier.count
         let all = last.files.flatMap { after in
-            next.files.map { SyncGap(kind: kind, syncs: syncs, after: after, before: $0) }
+            next.files.map { SyncGap(kind: kind, syncs: earlier.count, after: after, before: $0) }
         }
         return Set(all.filter { losses[$0, default: 0] < neededLosses(in: $0) })
     }
