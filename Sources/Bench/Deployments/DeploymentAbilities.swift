@@ -31,8 +31,8 @@ public struct DeploymentAbilities {
     package var memberFiles: [MemberFiles] = []
     /// Prepares members for a `power-off`: they run for a moment in which nothing becomes durable.
     package var withholdSyncs: ((_ members: [NodeID], PowerStakes) throws -> Void)?
-    /// Whether another loss of power of all members could test what the earlier ones have left open.
-    package var needsLoss: (() -> Bool)?
+    /// The role of a loss of power of all members that could test what the earlier ones have left open; nil if none can.
+    package var nextLoss: (() -> LossRole?)?
     /// The words that run a command where it reaches the members, if they have a network of their own.
     package var clientHost: ((_ command: String) -> [String])?
 

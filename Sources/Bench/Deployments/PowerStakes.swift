@@ -2,12 +2,16 @@ import LoadGeneration
 
 /// The place of a loss of power among those of its trial.
 package enum LossRole {
-    /// It is in the plan, and few others or none can follow.
+    /// It is in the plan, and no further ones can follow the window.
     case planned
+    /// It is in a round of a search. Few others can follow, but other rounds test other moments.
+    case sampled
     /// It is in the plan, and enough further ones can follow the window.
     case repeatable
     /// It is one of those. Its restart comes at once and releases the users, so they may wait until then.
     case further
+    /// The last of those. It has no stakes and no chosen writes, since those can hide a defect too.
+    case plain
 }
 
 /// The load's part in a `power-off`.
@@ -38,8 +42,16 @@ package protocol BlackoutLoad {
     /// Nil if the load is lost.
     var writeProgress: BlackoutProgress? { get }
 
-    /// Begins some more writes, and after the delay sends requests that would reveal them.
-    func witnessWrites(after delay: UInt64)
+    /// Makes writes in a row for a moment, and returns ``BlackoutWrites/earlier`` with them.
+    func writeInRow() -> [Range<UInt64>]
+
+    /// Begins some more writes.
+    func exposeWrites()
+
+    /// Whether a write is under way that a request could reveal.
+    var hasWitnesses: Bool { get }
+
+    func sendWitnesses()
 
     func releaseUsers()
 }

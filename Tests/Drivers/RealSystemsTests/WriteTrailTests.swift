@@ -235,6 +235,17 @@ struct WriteTrailTests {
         #expect(loss.evidence.gap?.contains("before most nodes") == true)
     }
 
+    @Test("a pass needs a request that was aimed at an unsynced write, if the service has any")
+    func witness() {
+        var evidence = lose { $0.sync() }.evidence
+        var writes = Self.writes
+        writes.hasWitnesses = true
+        evidence.add(WriteTrail(writes, members: 1, after: evidence, seed: 0))
+        #expect(evidence.needsLoss && evidence.gap?.hasPrefix("no read has met") == true)
+        evidence.isWitnessed = true
+        #expect(evidence.gap == nil)
+    }
+
     @Test("a loss in a gap undoes a pass, until all kinds of write have been followed again")
     func cut() {
         var evidence = lose { $0.sync() }.evidence

@@ -66,10 +66,12 @@ package final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind 
             interruption.request()
             for session in sessions { session.interrupt() }
         case .stake(let fault): for session in sessions(first: true) { session.stake(before: fault) }
-        case .testEarlierStakes: for session in sessions(first: true) { session.testEarlierStakes() }
+        case .testRecovery(let isWide): for session in sessions(first: true) { session.testRecovery(isWide: isWide) }
         case .beginBlackout: for session in sessions { session.beginBlackout() }
         case .writeInBlackout(let role): for session in sessions(first: true) { session.writeInBlackout(role) }
-        case .witnessWrites(let delay): for session in sessions(first: true) { session.witnessWrites(after: delay) }
+        case .writeInRow(let time): for session in sessions(first: true) { session.writeInRow(for: time) }
+        case .exposeWrites: for session in sessions(first: true) { session.exposeWrites() }
+        case .sendWitnesses: for session in sessions(first: true) { session.sendWitnesses() }
         case .endBlackout: for session in sessions { session.endBlackout() }
         case .strike(let text): for session in sessions { session.strike(try Fault(parsing: text)) }
         case .beginPeriod(let text): for session in sessions { session.beginPeriod(since: text) }

@@ -12,11 +12,13 @@ package enum LoadOrder: Sendable, Codable {
     case interrupt
     /// Puts the promise at stake in the fault with this position in the plan.
     case stake(before: Int)
-    case testEarlierStakes
-    /// The next four are for the time in which all nodes are about to lose power.
+    case testRecovery(isWide: Bool)
+    /// The next six are for the time in which all nodes are about to lose power.
     case beginBlackout
     case writeInBlackout(BlackoutRole)
-    case witnessWrites(afterNanoseconds: UInt64)
+    case writeInRow(forNanoseconds: UInt64)
+    case exposeWrites
+    case sendWitnesses
     case endBlackout
     /// A fault, as text.
     case strike(String)

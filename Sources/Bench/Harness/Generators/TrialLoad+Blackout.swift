@@ -7,6 +7,7 @@ import ProtocolKit
 extension TrialLoad: BlackoutLoad {
     /// How long the next operation of the load may take to end, and how long all may take. Some wait at a paused node.
     private static let drainNanoseconds = (next: UInt64.milliseconds(250), all: UInt64.seconds(3))
+    private static let rowNanoseconds = UInt64.milliseconds(250)
 
     func holdUsers() -> BlackoutWrites? {
         ask(.beginBlackout)
@@ -30,7 +31,30 @@ extension TrialLoad: BlackoutLoad {
 
     var writeProgress: BlackoutProgress? { status().blackoutProgress }
 
-    func witnessWrites(after delay: UInt64) { ask(.witnessWrites(afterNanoseconds: delay), parts: 1) }
+    func writeInRow() -> [Range<UInt64>] {
+        ask(.writeInRow(forNanoseconds: Self.rowNanoseconds), parts: 1)
+        // The last write may wait at a paused node.
+        let patience = Patience(nanoseconds: 2 * Self.rowNanoseconds)
+        while !patience.isOver, status().isWritingInRow { Pause.milliseconds(10) }
+        return status().blackoutWrites?.earlier ?? []
+    }
+
+    func exposeWrites() { ask(.exposeWrites, parts: 1) }
+
+    var hasWitnesses: Bool { status().witnesses > 0 }
+
+    func sendWitnesses() { ask(.sendWitnesses, parts: 1) }
 
     func releaseUsers() { ask(.endBlackout) }
+}
+
+extension TrialLoad {
+    /// Waits for the test of a recovery, which begins with the load at rest.
+    ///
+    /// - Returns: false if a key or a lock is stuck.
+    func testRecovery(isWide: Bool, _ interruption: Interruption) -> Bool {
+        ask(.testRecovery(isWide: isWide), parts: 1)
+        while status().isTestingRecovery, !interruption.isRequested { Pause.milliseconds(5) }
+        return !status().lacksRewrites
+    }
 }

@@ -170,16 +170,6 @@ final class TrialLoad: @unchecked Sendable {  // other threads only send orders
     /// Waits until the promise is at stake in a fault, unless the servers take too long for that.
     func stake(before fault: Int) {
         ask(.stake(before: fault), parts: 1)
-        awaitStakes()
-    }
-
-    /// Waits until the stakes of earlier faults have made room.
-    func testEarlierStakes() {
-        ask(.testEarlierStakes, parts: 1)
-        awaitStakes()
-    }
-
-    private func awaitStakes() {
         while status().isStaking, !waitForWindowEnd(until: MonotonicClock.now() + .microseconds(500)) {}
     }
 

@@ -7,7 +7,7 @@ import Records
 extension ClusterTrial {
     func injectFaults(from start: UInt64) {
         var target = faultTarget { [self] _ in strikes.append(MonotonicClock.now() &- start) }
-        if furtherLosses != nil, !environment.isSearch { target.lossRole = .repeatable }
+        target.lossRole = environment.isSearch ? .sampled : furtherLosses == nil ? .planned : .repeatable
         let schedule = target.run(schedule(of: plan, from: start))
         seen.faults = schedule.records
         seen.leaders = schedule.leaders
@@ -17,19 +17,27 @@ extension ClusterTrial {
         if plan.isDrill, let warning = Drill.warning(about: seen.faults) { environment.note(warning) }
     }
 
-    /// Cuts the power again for as long as that tests something new. The figures must have been fetched.
+    /// Tests each recovery, and cuts the power again for as long as that tests something new. The figures must have
+    /// been fetched.
     func repeatLosses() {
         // A restart could hide that service hasn't come back.
-        guard let losses = furtherLosses, seen.awaitedKinds.isEmpty else { return }
-        let end = MonotonicClock.now() + losses.longestNanoseconds
-        while seen.furtherLosses.count < FurtherLosses.most, MonotonicClock.now() < end, needsLoss, load.waitForRest() {
-            if seen.furtherLosses.isEmpty { environment.interruption.report(losses.notice) }
+        guard plan.losesPower, deployment.abilities.nextLoss != nil, seen.awaitedKinds.isEmpty else { return }
+        let end = MonotonicClock.now() + (furtherLosses?.longestNanoseconds ?? 0)
+        while isUp, load.waitForRest() {
+            let hasTime = seen.furtherLosses.count < FurtherLosses.most && MonotonicClock.now() < end
+            let role = hasTime ? deployment.abilities.nextLoss?() : nil
+            let isFirst = seen.furtherLosses.isEmpty
+            if isFirst, role == .further, let furtherLosses { environment.interruption.report(furtherLosses.notice) }
+            // After the last loss, the final reads and writes reach all keys.
+            guard load.testRecovery(isWide: isFirst && role != nil, environment.interruption), isUp,
+                let role, let losses = furtherLosses
+            else { break }
             let needed = seen.answersBetweenLosses
             guard load.goOn(untilServed: needed, environment.interruption).count == needed.count else {
                 seen.load?.lacksLaterService = true
                 break
             }
-            inject(losses)
+            inject(losses, as: role)
             deployment.abilities.redirectClients?()
         }
         guard case let count = seen.furtherLosses.count, count > 0 else { return }
@@ -39,22 +47,27 @@ extension ClusterTrial {
 
     private var furtherLosses: FurtherLosses? { FurtherLosses(after: plan, isSearch: environment.isSearch) }
 
-    private var needsLoss: Bool {
+    /// Whether all faults have struck, and all nodes should serve.
+    private var isUp: Bool {
         let faults = seen.faults + seen.furtherLosses.joined()
         guard faults.allSatisfy({ $0.failure == nil }), !environment.interruption.isRequested else { return false }
         guard seen.load?.isShortOfNodes == false, seen.load?.lacksLaterService == false else { return false }
-        return load.failure == nil && !deployment.hasLostNode && deployment.abilities.needsLoss?() == true
+        return load.failure == nil && !deployment.hasLostNode
     }
 
-    private func inject(_ losses: FurtherLosses) {
+    private func inject(_ losses: FurtherLosses, as role: LossRole) {
         let start = load.begin(losses.turn(seen.furtherLosses.count))()
-        load.testEarlierStakes()
         let label = "further power-off \(seen.furtherLosses.count + 1) of at most \(FurtherLosses.most)"
         var target = faultTarget(after: seen.faults.count + seen.furtherLosses.joined().count) { [self] fault in
             environment.live?.strike(label)
             if fault?.isRestart == true { load.releaseUsers() }
         }
-        target.lossRole = .further
+        target.lossRole = role
+        if role == .plain {
+            // A server may rebuild its fencing counter from the locks that are held, so none is.
+            target.stake = { [self] _ in if plan.family == .locks { _ = load.holdUsers() } }
+            seen.plainLosses.insert(seen.furtherLosses.count)
+        }
         let schedule = target.run(schedule(of: losses.plan, from: start))
         load.releaseUsers()
         load.endTurn()

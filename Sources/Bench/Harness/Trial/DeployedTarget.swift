@@ -11,7 +11,7 @@ struct DeployedTarget: FaultTarget {
     let waitForEnd: (_ until: UInt64) -> Bool
     /// Waits until a client that holds a lock has been paused; nil if the window ends first.
     let pauseHolder: () -> LoadStatus.Holder?
-    let stake: (_ fault: Int) -> Void
+    var stake: (_ fault: Int) -> Void
     var load: (any BlackoutLoad)?
     var lossRole = LossRole.planned
     let hasServedWrite: () -> Bool

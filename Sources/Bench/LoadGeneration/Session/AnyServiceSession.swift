@@ -24,7 +24,10 @@ protocol AnyServiceSession: AnyObject {
     func noteObstacleToTries(_ reason: String?)
     func sendScripted(_ place: Int, _ id: OperationID, at now: UInt64)
     /// Nil unless this generator puts a lock service's promise at stake in faults.
-    func makeLockVisits() -> LockVisits?
+    func makeLockVisits() -> Visits?
+    func expectPowerLoss()
+    /// See ``SideRequests/makeRecoveryVisits(isWide:)``.
+    func makeRecoveryVisits(isWide: Bool) -> [Visits]
     /// Ends a user's attempt in flight, if there is one, as that of a client that was killed.
     func abandonAttempt(of user: Int, at now: UInt64, in session: LoadSession)
     /// Reports the operations still in flight to the judge.

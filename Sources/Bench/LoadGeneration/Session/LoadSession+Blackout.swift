@@ -63,6 +63,12 @@ struct Blackout {
     var running: [Int: Bool] = [:]
     /// By user, a read that would reveal the write that is under way. It outlasts the step.
     var witnesses: [Int: Any] = [:]
+    /// The same for staked writes.
+    var stakedWitnesses: [Any] = []
+    /// Nil unless each write follows the last one's answer at once.
+    var row: WriteRow?
+
+    var allWitnesses: [Any] { stakedWitnesses + witnesses.sorted { $0.key < $1.key }.map(\.value) }
 
     mutating func begin(_ role: BlackoutRole) {
         self.role = role
@@ -91,7 +97,7 @@ extension LoadSession {
         var writes = BlackoutWrites(kinds: ["a write"])
         if plan.clients * plan.inFlight == 1 { writes.widest = 0 }
         writes.spansKeys = true
-        writes.hasWitnesses = service.hasWitnesses
+        writes.hasWitnesses = service.hasWitnesses && writes.widest > 0
         writes.areRead = service.readsWritesOfBlackout
         return writes
     }
@@ -108,14 +114,27 @@ extension LoadSession {
 
     package func writeInBlackout(_ role: BlackoutRole) {
         loop.perform { [self] in
-            guard let stakes else { return letUsersWrite(role) }
-            blackout?.begin(role)
-            guard let serial = blackout?.serial else { return }
-            let kind = stakes.placeMore(role) { [unowned self] outcome in
-                if blackout?.serial == serial { blackout?.progress?.note(outcome) }
-            }
-            blackout?.kind = kind
+            blackout?.row = nil
+            beginWrite(role)
         }
+    }
+
+    func beginWrite(_ role: BlackoutRole) {
+        guard let stakes else { return letUsersWrite(role) }
+        blackout?.begin(role)
+        guard let serial = blackout?.serial else { return }
+        let sent = MonotonicClock.now()
+        let kind = stakes.placeMore(role) { [unowned self] outcome in
+            guard blackout?.serial == serial else { return }
+            if case .written = outcome { noteWriteInRow(sent: sent) }
+            note(outcome)
+        }
+        blackout?.kind = kind
+    }
+
+    private func note(_ outcome: BlackoutOutcome) {
+        blackout?.progress?.note(outcome)
+        continueRow()
     }
 
     func letUsersWrite(_ role: BlackoutRole) {
@@ -156,10 +175,10 @@ extension LoadSession {
         blackout?.witnesses[user] = nil
         guard let writes = blackout?.running.removeValue(forKey: user) else { return }
         if writes, case .answered = ending {
-            blackout?.progress?.note(.written(marker: nil))
+            note(.written(marker: nil))
         } else if case .overlapping? = blackout?.role {
             // The next user would come too late for the overlap.
-            blackout?.progress?.note(.prepared)
+            note(.prepared)
         } else {
             blackout?.wantedUsers = 1
             blackout?.progress?.replacements += 1

@@ -57,9 +57,13 @@ extension LoadSession {
             }
             epilogueDeadline = now + (isInterrupted ? Interruption.graceNanoseconds : limit)
             enter(.epilogue, now)
-            guard let lateRelease else { return settleStakes() }
-            lateRelease.settle(at: now) { [unowned self] in settleStakes() }
+            endRecoveryTest { [unowned self] in settleLateRelease() }
         }
+    }
+
+    private func settleLateRelease() {
+        guard let lateRelease else { return settleStakes() }
+        lateRelease.settle(at: MonotonicClock.now()) { [unowned self] in settleStakes() }
     }
 
     private func settleStakes() {

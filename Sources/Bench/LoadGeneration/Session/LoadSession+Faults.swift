@@ -18,7 +18,10 @@ extension LoadSession {
             case .client(let client, let fault) where share.clients.contains(client):
                 apply(fault, toClient: client - share.clients.lowerBound)
             case .heal: heal()
-            default: if fault.powerLoss != nil, leadUp?.losses != 0 { leadUp?.losses -= 1 }
+            case _ where fault.powerLoss != nil:
+                if leadUp?.losses != 0 { leadUp?.losses -= 1 }
+                service.expectPowerLoss()
+            default: break
             }
             load.recorder.availability?.strike(fault, at: MonotonicClock.now())
             noteStrike()
@@ -43,11 +46,6 @@ extension LoadSession {
     /// Puts the promise at stake in a fault that is about to strike, by its position in the plan.
     package func stake(before fault: Int) {
         loop.perform { [self] in stakes?.place(before: fault, at: MonotonicClock.now()) }
-    }
-
-    /// Makes room for the stakes of a further loss of power.
-    package func testEarlierStakes() {
-        loop.perform { [self] in stakes?.testEarlier(at: MonotonicClock.now()) }
     }
 
     private func side(ofClient client: Int) -> Int { load.recorder.availability?.side(ofClient: client) ?? 0 }

@@ -37,6 +37,9 @@ extension LoadSession {
 
     @inline(never)
     func noteAnswerBeforePowerLoss(to operation: @autoclosure () -> Any?, sent: UInt64, at now: UInt64) {
+        if blackout?.row != nil, (operation() as? any MixedOperation)?.alwaysWrites == true {
+            noteWriteInRow(sent: sent)
+        }
         guard blackout == nil, phase <= .window, let answers = leadUp?.answers, leadUp?.losses != 0 else { return }
         leadUp?.answers += 1
         if sent < now, (operation() as? any MixedOperation)?.alwaysWrites == true { leadUp?.note(write: sent..<now) }

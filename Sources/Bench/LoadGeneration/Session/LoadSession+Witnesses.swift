@@ -1,22 +1,23 @@
-import Measurement
-
 // A store must not reveal a write that a loss of power can still take away. Under the load, few reads meet such a write.
 extension LoadSession {
     /// The users that begin a write.
     private static let exposedUsers = 4
 
-    /// Begins some writes while no sync passes, and then sends requests whose answers would reveal them.
-    package func witnessWrites(after delay: UInt64) {
+    /// Begins some writes while no sync passes.
+    package func exposeWrites() {
         loop.perform { [self] in
-            guard blackout != nil else { return }
-            let staked = stakes?.takeExposedWrites() ?? []
-            sendByIdleClients(staked.map(\.write))
-            if stakes == nil { letUsersWrite(.overlapping(count: Self.exposedUsers)) }
-            loop.alarms.set(at: MonotonicClock.now() + delay) { [unowned self] _ in
-                guard let ofUsers = blackout?.witnesses else { return }
-                sendByIdleClients(staked.flatMap(\.witnesses) + ofUsers.sorted { $0.key < $1.key }.map(\.value))
+            guard let held = blackout?.held else { return }
+            guard let staked = stakes?.takeExposedWrites() else {
+                return letUsersWrite(held.contains(where: \.writes) ? .overlapping(count: Self.exposedUsers) : .alone)
             }
+            blackout?.stakedWitnesses = staked.flatMap(\.witnesses)
+            sendByIdleClients(staked.map(\.write))
         }
+    }
+
+    /// Sends requests whose answers would reveal the writes that are under way.
+    package func sendWitnesses() {
+        loop.perform { [self] in sendByIdleClients(blackout?.allWitnesses ?? []) }
     }
 
     /// A client may send only one request at a time, and one that waits for a sync would hold up the next.

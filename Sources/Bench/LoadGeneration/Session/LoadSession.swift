@@ -30,6 +30,7 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
     /// Nil unless all nodes are about to lose power.
     var blackout: Blackout?
     var leadUp: PowerLossLeadUp?
+    var recovery = RecoveryTest()
     /// When each fault struck.
     var strikes: [UInt64] = []
     var isInterrupted = false

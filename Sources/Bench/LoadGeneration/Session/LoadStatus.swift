@@ -46,7 +46,11 @@ package struct LoadStatus: Sendable, Codable {
     package var knowsWrites = true
     /// Whether the next fault should wait for its stake.
     package var isStaking = false
-    /// The next four are for a ``Blackout``.
+    package var isTestingRecovery = false
+    /// The next six are for a ``Blackout``.
+    package var isWritingInRow = false
+    /// The requests that would reveal its writes that are under way.
+    package var witnesses = 0
     package var drainingUsers = 0
     package var blackoutProgress: BlackoutProgress?
     package var blackoutKind: Int?
@@ -78,6 +82,9 @@ package struct LoadStatus: Sendable, Codable {
         malformedAnswers += other.malformedAnswers
         knowsWrites = knowsWrites && other.knowsWrites
         isStaking = isStaking || other.isStaking
+        isTestingRecovery = isTestingRecovery || other.isTestingRecovery
+        isWritingInRow = isWritingInRow || other.isWritingInRow
+        witnesses += other.witnesses
         drainingUsers += other.drainingUsers
         blackoutProgress = blackoutProgress ?? other.blackoutProgress
         blackoutKind = blackoutKind ?? other.blackoutKind
@@ -147,10 +154,13 @@ extension LoadSession {
             offered: recorder.account.offered, mayHaveWritten: load.mayHaveWritten, serverErrors: serverErrors,
             unusedServers: driver.unusedServers, pausedHolder: pausedHolder,
             lacksFinalState: phase == .ended && (lacksFinalReads || (scripts.lacksAnswers && !lacksRewrites)),
-            hasFinalReads: hasFinalReads, lacksRewrites: lacksRewrites || stakes?.hasStuckKey == true,
+            hasFinalReads: hasFinalReads, lacksRewrites: lacksRewrites || recovery.hasStuckKey,
             malformedAnswers: malformedAnswers + unreadAnswers,
             knowsWrites: service.knowsWrites,
-            isStaking: stakes?.isPlacing(at: MonotonicClock.now()) == true, drainingUsers: drainingUsers,
+            isStaking: stakes?.isPlacing(at: MonotonicClock.now()) == true,
+            isTestingRecovery: recovery.isRunning && phase == .rest,
+            isWritingInRow: blackout?.row != nil, witnesses: blackout?.allWitnesses.count ?? 0,
+            drainingUsers: drainingUsers,
             blackoutProgress: blackout?.progress, blackoutKind: blackout?.kind, blackoutWrites: blackoutWrites,
             heldAcross: stakes?.heldAcross, divergence: divergence, overtime: recorder.overtime ?? [:],
             isServing: recorder.availability?.isServing == true,

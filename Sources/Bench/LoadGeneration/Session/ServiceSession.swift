@@ -215,6 +215,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
                 session.noteAnswerBeforePowerLoss(
                     to: pending[user].kept?.operation, sent: session.load.users[user].sent, at: now)
             }
+            if case .indeterminate = ending { side?.leftovers.note(unanswered: pending[user].kept?.operation) }
             session.noteEndInBlackout(of: user, ending)
             if session.load.retries(user, after: ending, at: now) { return }
         }
@@ -244,6 +245,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
                 return ended(id, .indeterminate(.malformedAnswer), at: now, in: session)
             }
             side?.underWay[id.rawValue] = nil
+            if case .indeterminate = completion { side?.leftovers.note(unanswered: request.operation) }
             recordBesideLoad(client: request.client, request.note, completion, sent: request.sent, now, in: session)
             return request.then(completion, now)
         }
@@ -360,7 +362,11 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         return latestTries.operations.compactMap { $0 as? Operation }
     }
 
-    func makeLockVisits() -> LockVisits? { side?.makeLockVisits() }
+    func makeLockVisits() -> Visits? { side?.makeLockVisits() }
+
+    func expectPowerLoss() { side?.leftovers.expectLoss() }
+
+    func makeRecoveryVisits(isWide: Bool) -> [Visits] { side?.makeRecoveryVisits(isWide: isWide) ?? [] }
 
     func sendScripted(_ place: Int, _ id: OperationID, at now: UInt64) {
         if case .secondTries = part, let rivals {

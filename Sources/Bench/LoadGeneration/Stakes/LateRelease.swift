@@ -6,7 +6,7 @@ import ProtocolKit
 /// owner does no harm.
 final class LateRelease {
     /// Its users follow those of the staked locks and of the visits.
-    private static let firstUser = StakedLock.users + LockVisits.mostUsers
+    private static let firstUser = StakedLock.users + Visits.mostUsers
 
     private let lease: UInt64
     private let requests: StakedLock.Requests

@@ -10,23 +10,27 @@ final class SideRequests<ProvidedService: Service> {
 
     struct Request {
         let client: Int
-        let note: ProvidedService.Note
+        let operation: Operation
+        var note: ProvidedService.Note { ProvidedService.note(of: operation) }
         let sent: UInt64
         let then: (Answer, _ now: UInt64) -> Void
     }
 
-    private unowned let session: LoadSession
+    unowned let session: LoadSession
     private let invoke: (_ client: Int, OperationID, Operation, _ now: UInt64) -> Void
     /// Above those of users, and below those of scripts.
     private var nextID: UInt64 = 1 << 39
     private var isClosed = false
     private var nextLock: UInt16 = 0
     private var rewrites = 0
+    var renewals = 0
+    var leftovers: Leftovers
     var underWay: [UInt64: Request] = [:]
 
     init(of session: LoadSession, invoke: @escaping (Int, OperationID, Operation, UInt64) -> Void) {
         self.session = session
         self.invoke = invoke
+        leftovers = Leftovers(options: session.plan.workload)
     }
 
     /// Sends nothing more, and returns the operations that are under way.
@@ -78,7 +82,9 @@ final class SideRequests<ProvidedService: Service> {
             },
             acquire: { [self] lock, user, client, then in
                 let makeSource = { source.init(stakedLock: lock, user: $0, options: options) }
-                acquire(from: makeSource, user: user, client: client, then: then)
+                acquire(
+                    from: makeSource, user: user, client: client, onEffect: { self.leftovers.note(lock: lock) },
+                    then: then)
             },
             setAlarm: { [self] in session.loop.alarms.set(at: $0, $1) },
             marker: { source.marker(ofStakedLock: $0, options: options) })
@@ -106,26 +112,20 @@ final class SideRequests<ProvidedService: Service> {
         return source?.showsRewrite(result, users: session.plan.clients * session.plan.inFlight) == true
     }
 
-    /// Nil if the service has no locks.
-    @inline(never) @_semantics("optimize.sil.specialize.generic.never")
-    func makeLockVisits() -> LockVisits? {
-        guard let source = ProvidedService.Source.self as? any LockStakingSource.Type else { return nil }
-        let plan = session.plan
-        return LockVisits(plan, setAlarm: { [self] in session.loop.alarms.set(at: $0, $1) }) {
-            [self] lock, user, client, then in
-            let makeSource = { source.init(loadLock: lock, user: $0, options: plan.workload) }
-            acquire(from: makeSource, user: StakedLock.users + user, client: client, then: then)
-        }
+    /// A client that no fault kills, if there is one.
+    func livingClient(_ turn: Int) -> Int {
+        let all = 0..<session.share.clients.count
+        let spared = all.filter { client in !session.plan.faults.contains { $0.form == .client(client, .kill) } }
+        return spared.isEmpty ? turn % all.count : spared[turn % spared.count]
     }
 
-    private func acquire(
+    /// - Parameter onEffect: called if the lock was granted, or may have been.
+    func acquire(
         from makeSource: (_ owner: Int) -> any LockStakingSource, user: Int, client turn: Int,
-        then: @escaping (StakedLock.Release?, UInt64) -> Void
+        onEffect: @escaping () -> Void = {}, then: @escaping (StakedLock.Release?, UInt64) -> Void
     ) {
         let plan = session.plan
-        let all = 0..<session.share.clients.count
-        let spared = all.filter { client in !plan.faults.contains { $0.form == .client(client, .kill) } }
-        let client = spared.isEmpty ? turn % all.count : spared[turn % spared.count]
+        let client = livingClient(turn)
         // The users of the load and of scripts have the lower numbers.
         let owner = (plan.inFlight + 1 + user) * plan.clients + client
         guard var source = makeSource(owner) as? ProvidedService.Source else {
@@ -133,7 +133,9 @@ final class SideRequests<ProvidedService: Service> {
         }
         let (operation, note) = source.nextNoted()
         send(operation, by: client) { [self] answer, now in
+            if case .indeterminate = answer { onEffect() }
             guard let release = source.followUp(note, answer)?.operation else { return then(nil, now) }
+            onEffect()
             then({ done in self.send(release, by: client) { done($1) } }, now)
         }
     }
@@ -146,7 +148,7 @@ final class SideRequests<ProvidedService: Service> {
         for (operation, client) in zip(operations, clients) { send(operation, by: client) { _, _ in } }
     }
 
-    private func send(_ operation: Operation, by client: Int, then: @escaping (Answer, UInt64) -> Void) {
+    func send(_ operation: Operation, by client: Int, then: @escaping (Answer, UInt64) -> Void) {
         guard !isClosed else { return }
         let now = MonotonicClock.now()
         guard session.isRunning(client: client) else {
@@ -155,7 +157,7 @@ final class SideRequests<ProvidedService: Service> {
             }
         }
         nextID += 1
-        underWay[nextID] = Request(client: client, note: ProvidedService.note(of: operation), sent: now, then: then)
+        underWay[nextID] = Request(client: client, operation: operation, sent: now, then: then)
         invoke(client, OperationID(nextID), operation, now)
     }
 }

@@ -28,8 +28,8 @@ final class StakedLocks: Stakes {
     private var clientOfBlackout = 0
     private var comingFault: (number: Int, time: UInt64)?
     private var deadline: UInt64 = 0
-    /// Until when the next fault waits for the tests of earlier locks.
-    private var testingDeadline: UInt64 = 0
+    /// Whether the earlier locks have been tested since the latest fault, so that the servers should be up.
+    private var areEarlierTested = false
     private var latestFault: Int?
 
     init(_ plan: PlannedTrial, _ requests: StakedLock.Requests, rivals: [Int] = []) {
@@ -50,8 +50,8 @@ final class StakedLocks: Stakes {
 
     func place(before fault: Int, at now: UInt64) {
         comingFault = (fault, now)
-        let isServing = all.isEmpty || testingDeadline > 0
-        testingDeadline = 0
+        let isServing = all.isEmpty || areEarlierTested
+        areEarlierTested = false
         ofBlackout = []
         let lease = plan.workload.leaseNanoseconds
         // A fault that asks again has begun to take effect, and an older lock may be safe from it.
@@ -136,13 +136,12 @@ final class StakedLocks: Stakes {
         }
     }
 
-    func testEarlier(at now: UInt64) {
-        testingDeadline = now + plan.pace.timeout(Self.settlingNanoseconds)
-        for lock in all + early { lock.challenge(at: now) }
+    func testEarlier(at now: UInt64, then done: @escaping () -> Void) {
+        areEarlierTested = true
+        settle(at: now, then: done)
     }
 
     func isPlacing(at now: UInt64) -> Bool {
-        if now < testingDeadline, !(all + early).allSatisfy(\.isOver) { return true }
         guard let latest = all.last, latest.isWanted else { return false }
         // An older lock serves too, so a fault that may end an outage hardly waits.
         return now < (all.contains(where: \.isHeld) ? latest.began + .milliseconds(20) : deadline)
@@ -187,8 +186,6 @@ final class StakedLocks: Stakes {
         guard now < end, !(all + early).allSatisfy(\.isOver) else { return done() }
         requests.setAlarm(now + Self.lookNanoseconds) { [self] in wait(at: $0, until: end, then: done) }
     }
-
-    var hasStuckKey: Bool { false }
 
     var heldAcross: Set<Int>? { Set(all.flatMap(\.testedFaults)) }
 }

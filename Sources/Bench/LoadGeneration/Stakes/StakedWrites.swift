@@ -43,9 +43,6 @@ final class StakedWrites<Operation>: Stakes {
     private var failures = 0
     /// The number of its latest write, unless that has been answered.
     private var unanswered: Int?
-    /// Another put of that write's key, if that is new.
-    private var sequel: Stake?
-    private(set) var hasStuckKey = false
     private let send: Send
     private let plan: PlannedTrial
     private let waitNanoseconds: UInt64
@@ -174,13 +171,11 @@ final class StakedWrites<Operation>: Stakes {
         placed.append(next)
         let number = placed.count
         unanswered = number
-        sequel = rest.startIndex == 0 ? rest.dropFirst().first : nil
         // A client that gets answers makes the next write too.
         send(next.write, failures) { [self] isAnswered in
             // After a failure, the later writes of the series might change nothing.
             guard isAnswered, unanswered == number else { return done(.prepared) }
             unanswered = nil
-            sequel = nil
             if rest.count > 1 { later.append(rest.dropFirst()) }
             done(.written(marker: next.marker))
         }
@@ -197,26 +192,14 @@ final class StakedWrites<Operation>: Stakes {
     }
 
     /// A write that one recovery has lost may come back with the next, so the latest keys are read now.
-    func testEarlier(at now: UInt64) {
+    func testEarlier(at now: UInt64, then done: @escaping () -> Void) {
         let latest = placed.suffix(Self.mostEarlyReads)
         var open = latest.count
-        // Each request has its timeout. A loss that came sooner would leave the keys untested.
-        deadline = .max
         for (place, stake) in latest.enumerated() {
-            send(stake.read, place) { [self] _ in
+            send(stake.read, place) { _ in
                 open -= 1
-                if open == 0 { sendSequel() }
+                if open == 0 { done() }
             }
-        }
-    }
-
-    /// Recovery may have kept the lock of a write that it has undone.
-    private func sendSequel() {
-        guard let next = sequel.take() else { return deadline = 0 }
-        placed.append(next)
-        send(next.write, 0) { [self] isAnswered in
-            if !isAnswered { hasStuckKey = true }
-            deadline = 0
         }
     }
 

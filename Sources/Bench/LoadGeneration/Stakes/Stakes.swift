@@ -20,10 +20,7 @@ protocol Stakes: AnyObject {
     func placeEarly(at now: UInt64)
 
     /// Tests now what another loss of power could hide, or what has to make room for its stakes.
-    func testEarlier(at now: UInt64)
-
-    /// Whether that has found a key that takes no write.
-    var hasStuckKey: Bool { get }
+    func testEarlier(at now: UInt64, then done: @escaping () -> Void)
 
     /// Whether the next fault should wait.
     func isPlacing(at now: UInt64) -> Bool

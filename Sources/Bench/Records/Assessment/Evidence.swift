@@ -80,8 +80,8 @@ struct Evidence {
     private func unstakedLoss(_ load: LoadObservation) -> String? {
         guard let held = load.heldAcross else { return nil }
         var first = record.faults.count
-        for loss in block.furtherLosses {
-            guard !held.isDisjoint(with: first..<first + loss.count) else {
+        for (place, loss) in block.furtherLosses.enumerated() {
+            guard block.plainLosses.contains(place) || !held.isDisjoint(with: first..<first + loss.count) else {
                 return
                     "no lock was held across one of the further losses of power and asked for afterwards; try a longer --lease"
             }

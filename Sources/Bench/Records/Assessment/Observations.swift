@@ -15,6 +15,8 @@ package struct Observations: Sendable {
     package var faults: [FaultRecord] = []
     /// For each loss of power after the window, its faults.
     package var furtherLosses: [[FaultRecord]] = []
+    /// The positions of those that had no stakes.
+    package var plainLosses: Set<Int> = []
     package var leaders: [LeaderSighting] = []
     package var history: HistoryObservation?
     /// A system without servers has neither of these two.

@@ -115,7 +115,9 @@ extension ManagedCluster {
 
     /// Returns whether all threads had stopped already, or wait in a held call.
     private func stopThreads(of processes: [pid_t], member: Int) -> Bool {
-        let held = power?.state.value.withholdings[member]?.calls.map { pid_t($0.facts.thread) } ?? []
+        let state = power?.state.value
+        let calls = (state?.withholdings[member]?.calls ?? []) + (state?.gated[member] ?? [])
+        let held = calls.map { pid_t($0.facts.thread) }
         var areStill = true
         for process in processes {
             for (thread, state) in ProcessStates.of(process) where !"TtZX".unicodeScalars.contains(state) {
@@ -139,7 +141,8 @@ extension ManagedCluster {
             || changed.contains { $0.hasPrefix(withholding.folder + "/") }
         let mixed = open.mixed.first { changed.contains($0) }
         power.state.update {
-            $0.sparedChanges = $0.sparedChanges ?? withholding.sparedChanges
+            // The earlier losses have tested the logs, and a busy one has changes at any time.
+            if $0.gated[member] == nil { $0.sparedChanges = $0.sparedChanges ?? withholding.sparedChanges }
             if usesFolder { $0.hasMetWrites = true }
             if let mixed { $0.mixedFile = Printable.line(mixed.replacing(withholding.folder, with: "$DATA")) }
         }

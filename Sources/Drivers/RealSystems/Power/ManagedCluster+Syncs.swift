@@ -12,39 +12,49 @@ extension ManagedCluster {
     func takeImagesAndPassSyncs(of struck: [Int], _ power: PowerSupply, _ stakes: PowerStakes) throws
         -> (files: [WritableFiles], isAtOnce: Bool)
     {
+        if stakes.role == .plain { return (try takeImagesBeforeNextSyncs(of: struck, power), true) }
         let isBlackout = members.with { all in all.indices.allSatisfy { struck.contains($0) || all[$0].groups.isEmpty }
         }
-        guard isBlackout, let load = stakes.load, let writes = load.holdUsers() else {
+        guard isBlackout, let load = stakes.load, var writes = load.holdUsers() else {
             let files = try takeImages(of: struck, power)
             try passSyncsOfLoad(of: struck, power)
             return (files, false)
         }
         var isAtOnce = false
         defer { if !isAtOnce { load.releaseUsers() } }
+        let earlier = power.state.value.evidence
+        if earlier.losses == 0 { writes.earlier = load.writeInRow() }
         let files = try takeImages(of: struck, power)
         var follower = WriteFollower(
             cluster: self, power: power, load: load, struck: struck, mapped: files.flatMap(\.mapped),
-            sparesGaps: stakes.role == .planned && power.state.value.evidence.losses == 0)
+            sparesGaps: [.planned, .sampled].contains(stakes.role) && earlier.losses == 0)
         let trail = try follower.follow(writes)
-        power.note(trail, at: struck)
+        power.state.update {
+            if stakes.role == .sampled { $0.isSampled = true }
+            if stakes.role == .further { $0.evidence.isRepeated = true }
+        }
         // A gap tests only the recovery. More writes would be left in doubt, and a bank can't tell many apart.
         isAtOnce = stakes.role == .further && !trail.cutGaps.isEmpty
+        power.note(trail, at: struck)
         if writes.hasWitnesses, !isAtOnce {
             witnessWrites(of: load, power, slowestAnswer: follower.answerTimes.max() ?? 0)
         }
         return (files, isAtOnce)
     }
 
-    private func witnessWrites(of load: any BlackoutLoad, _ power: PowerSupply, slowestAnswer: UInt64) {
-        func wait(_ nanoseconds: UInt64) {
-            let patience = Patience(nanoseconds: nanoseconds, isCancelled: isCancelled)
-            while !patience.isOver { Pause.milliseconds(5) }
+    /// Lets no further sync begin while the load goes on. Just before a sync, most is at risk.
+    private func takeImagesBeforeNextSyncs(of struck: [Int], _ power: PowerSupply) throws -> [WritableFiles] {
+        power.state.update { state in
+            for member in struck { state.gated[member] = [] }
+            state.plainLosses += 1
         }
-        // The users of the last batch may still be thinking, and a busy server takes longer to apply their writes.
-        let delay = power.stepNanoseconds + min(2 * slowestAnswer, 2 * power.stepNanoseconds)
-        wait(2 * power.stepNanoseconds / 3)
-        load.witnessWrites(after: delay)
-        wait(3 * delay / 2)
+        wait(power.stepNanoseconds)
+        return try takeImages(of: struck, power)
+    }
+
+    func wait(_ nanoseconds: UInt64, until isDone: () -> Bool = { false }) {
+        let patience = Patience(nanoseconds: nanoseconds, isCancelled: isCancelled)
+        while !patience.isOver, !isDone() { Pause.milliseconds(5) }
     }
 
     /// Passes syncs for the time of a step, or until some have passed. An operation may need several, one after the other.

@@ -35,10 +35,19 @@ final class PowerSupply: CallWatcher {
         var mixedFile: String?
         /// A file with `O_DSYNC`, if most writes before a loss of all members have changed one.
         var unheldLog: String?
+        /// Whether other trials make up for the moments that this one leaves out.
+        var isSampled = false
+        var plainLosses = 0
+        /// By member, the syncs that wait without having begun. Nil for a member whose syncs may begin.
+        var gated: [Int: [HeldCall]] = [:]
         var random: SeededGenerator
     }
 
     static let ringNote = "power-off can't follow io_uring, so the nodes were told that the kernel has none"
+
+    private static let plainNote =
+        "a pass needs one more loss of power after the window, which takes a steady load, all nodes up, "
+        + "and neither --requests nor 'run:'"
 
     let state: Guarded<State>
     let seed: UInt64
@@ -144,12 +153,20 @@ final class PowerSupply: CallWatcher {
         let state = state.value
         guard state.longestNanoseconds != nil, !state.hasMetWrites else {
             return state.evidence.gap ?? state.sparedChanges
+                ?? (lacksPlainLoss && !state.isSampled ? Self.plainNote : nil)
         }
         return "no node wrote to its folder just before it lost power, so its syncs weren't tested"
     }
 
-    /// Whether another loss of all members could bring a pass nearer.
-    var needsLoss: Bool { obstacle == nil && state.value.evidence.needsLoss }
+    /// The role of a loss of all members that could bring a pass nearer; nil if none can.
+    var nextLoss: LossRole? {
+        guard obstacle == nil else { return nil }
+        let evidence = state.value.evidence
+        if evidence.needsLoss { return .further }
+        return evidence.gap == nil && lacksPlainLoss ? .plain : nil
+    }
+
+    private var lacksPlainLoss: Bool { state.value.evidence.losses > 0 && state.value.plainLosses == 0 }
 
     /// A blind spot that no further loss can remove.
     private var obstacle: String? {
@@ -175,6 +192,7 @@ final class PowerSupply: CallWatcher {
 
     func take(_ call: HeldCall) -> Bool {
         guard !call.isPlainSubmit else { return false }
+        if call.isSync, holdsAtGate(call) { return true }
         ledgers[call.member].update { $0?.note(call) }
         if call.isSync || call.facts.kind == CSECCOMP_SUBMIT { syncTimes.update { $0.note(MonotonicClock.now()) } }
         var isTaken = false
@@ -194,13 +212,27 @@ final class PowerSupply: CallWatcher {
         return isTaken
     }
 
+    private func holdsAtGate(_ call: HeldCall) -> Bool {
+        var isHeld = false
+        state.update {
+            isHeld = $0.gated[call.member] != nil
+            $0.gated[call.member]?.append(call)
+        }
+        return isHeld
+    }
+
     /// Lets a member's calls pass again, and returns what it has done meanwhile.
     @discardableResult
     func endWithholding(of member: Int) -> Withholding? {
         var ended: Withholding?
-        state.update { ended = $0.withholdings.removeValue(forKey: member) }
+        var gated: [HeldCall] = []
+        state.update {
+            ended = $0.withholdings.removeValue(forKey: member)
+            gated = $0.gated.removeValue(forKey: member) ?? []
+        }
         ledgers[member].update { $0?.makesCopies = true }
-        for call in ended?.calls ?? [] { call.release() }
+        for call in gated { ledgers[member].update { $0?.note(call) } }
+        for call in gated + (ended?.calls ?? []) { call.release() }
         return ended
     }
 }

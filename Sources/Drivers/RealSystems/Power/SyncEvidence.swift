@@ -8,6 +8,8 @@ struct SyncEvidence {
 
     /// The time of a further loss, for advice.
     var nextTime = "30s"
+    /// Whether further losses have followed the window. More planned ones would then do no better.
+    var isRepeated = false
     private(set) var gaps = SyncGaps()
     /// Whether the latest loss came in a gap. The writes may have further ones.
     private var isCut = false
@@ -30,6 +32,9 @@ struct SyncEvidence {
     /// See ``BatchSeries/objection``.
     private var objection: String?
     private var areWritesRead = true
+    /// Whether requests can be aimed at a write that isn't durable yet, and whether some have been.
+    private var needsWitness = false
+    var isWitnessed = false
 
     /// Whether only a batch is left to test.
     var needsBatch: Bool { isComplete && untested.isEmpty && !areBatchesTested }
@@ -56,6 +61,7 @@ struct SyncEvidence {
         if trail.testsBatch { areBatchesTested = true }
         if let suspicion = trail.batches.suspicion { clearedSuspicions.insert(suspicion) }
         areWritesRead = trail.writes.areRead
+        needsWitness = trail.writes.hasWitnesses
         writes += trail.count
         isComplete = !isCut && hasSoughtGaps && (isComplete || trail.isComplete)
         tested.formUnion(trail.testedDoubts)
@@ -70,7 +76,9 @@ struct SyncEvidence {
 
     /// Why those losses don't justify a pass; nil if they do, or if there were none.
     var gap: String? {
-        lastingDoubt ?? openTest.map { "\($0), add more faults like '\(nextTime) power-off all for 1s'" }
+        guard lastingDoubt == nil, let openTest else { return lastingDoubt }
+        guard !isRepeated else { return "\(openTest), \(losses) losses of power weren't enough" }
+        return "\(openTest), add more faults like '\(nextTime) power-off all for 1s'"
     }
 
     /// One that no further loss can remove.
@@ -97,6 +105,7 @@ struct SyncEvidence {
             return "too few writes were answered just before all nodes lost power; to test their syncs"
         }
         if let first = untested.map(\.description).min() { return "\(first); to test whether that loses data" }
-        return areBatchesTested ? nil : "no write was lost so far; to test a batch of writes"
+        guard areBatchesTested else { return "no write was lost so far; to test a batch of writes" }
+        return isWitnessed || !needsWitness ? nil : "no read has met an unsynced write; to test what it reveals"
     }
 }

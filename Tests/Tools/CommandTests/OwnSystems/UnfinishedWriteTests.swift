@@ -17,11 +17,20 @@ struct UnfinishedWriteTests {
         promise: strict-serializable
         client: {http: {txn: {method: PUT, path: /txn, body: $TXN}}}
         """
+    private static let locks = """
+        service: lock
+        promise: fenced
+        client:
+          http:
+            acquire: {method: PUT, path: /locks/$LOCK, body: $OWNER $LEASE_MS, busy: 409}
+            release: {method: PUT, path: /locks/$LOCK, body: $OWNER 0, not-held: 409}
+        """
+    private static let services = ["store": store, "transactions": transactions, "locks": locks]
 
-    private func run(_ service: String, way: String) async throws -> RealRun {
+    private func run(_ service: String, way: String, _ flags: String = "") async throws -> RealRun {
         try await OwnSystem.run(
             "\(service)\noptions: {way: \(way)}\nnodes: 1\nstart: \(OwnSystem.python("one_log.py"))\n",
-            "--think 50ms --warm-up 0s --timeout 20s --fault 'served+200ms power-off all for 10ms'")
+            "--think 50ms --warm-up 0s --timeout 20s --fault 'served+200ms power-off all for 10ms' \(flags)")
     }
 
     @Test(
@@ -40,10 +49,26 @@ struct UnfinishedWriteTests {
         #expect(run.result.status == 4, "\(run.result.testDescription)")
     }
 
-    @Test("a further loss doesn't hide a key that recovery has left locked")
-    func stuckKey() async throws {
-        let run = try await run(Self.store, way: "locking")
+    @Test(
+        "a further loss doesn't hide a key or a lock that recovery has left stuck",
+        arguments: Tier.sample(1, of: ["store", "transactions", "locks"]))
+    func stuckKey(service: String) async throws {
+        let run = try await run(try #require(Self.services[service]), way: "locking")
         let reason = run.records.first?.verdict.reason
-        #expect(reason?.contains("took no write") == true, "\(run.result.testDescription)")
+        let words = service == "locks" ? "never granted again" : "took no write"
+        #expect(reason?.contains(words) == true, "\(run.result.testDescription)")
+    }
+
+    @Test("a staked lock doesn't keep a fencing counter alive", arguments: Tier.sample(1, of: ["forgetful", "sound"]))
+    func fencingCounter(way: String) async throws {
+        let run = try await run(Self.locks, way: way, "--lease 20s")
+        #expect(run.result.status == (way == "sound" ? 0 : 4), "\(run.result.testDescription)")
+    }
+
+    @Test("a sync that is skipped soon after another is no pass", .enabled(if: Tier.isAll))
+    func throttled() async throws {
+        let run = try await run(Self.store, way: "throttled")
+        let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
+        #expect(verdict.isViolated || verdict.reason?.contains("sync") == true, "\(verdict)")
     }
 }

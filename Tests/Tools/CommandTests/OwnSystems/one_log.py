@@ -1,4 +1,4 @@
-"""A store of values and lists, with a row in its log for each change. Recovery takes every row. $WAY is one of:
+"""A store of values, lists and locks, with a row in its log for each change. Recovery takes every row. $WAY is one of:
 
 - sound: a request's rows are synced together, and each answer waits until all that it has seen is durable.
 - revealing: a request that changes nothing doesn't wait, unless it is a plain read.
@@ -7,6 +7,8 @@
 - erasing: a cas syncs the removal of the old value first. A put syncs a harmless row first.
 - coalescing: a batch logs only the first row of each key.
 - locking: a request syncs its keys first. If recovery finds no more, they take no write until the next start.
+- forgetful: recovery rebuilds the fencing counter from the locks that are held.
+- throttled: a batch gets no sync within 3 ms of the last one's start.
 - checkpointing: after every tenth commit, the log's length is synced before the copy that replaces that part.
 """
 
@@ -14,6 +16,7 @@ import json
 import os
 import queue
 import threading
+import time
 
 from small_http import serve
 
@@ -26,6 +29,8 @@ stuck = set(data.pop("locked", None) or [])
 if stuck:
     os.write(log, b'["locked", null]\n')
     os.fdatasync(log)
+if way == "forgetful":
+    data["token"] = max((hold[2] for key, hold in data.items() if key.startswith("locks/") and hold), default=0)
 lock = threading.Lock()
 waiting = queue.Queue()
 
@@ -37,7 +42,7 @@ def parts(batch):
     if way == "coalescing":
         return [list(dict(reversed(rows)).items())]
     if way == "locking" and rows:
-        return [[("locked", [key for key, _ in rows])], [*rows, ("locked", None)]]
+        return [[("locked", [key for key, _ in rows if key != "token"])], [*rows, ("locked", None)]]
     if way == "large":
         return [part for own, _ in batch for part in (own[:2], own[2:])]
     return [[row] for row in rows] if way == "erasing" else [rows]
@@ -53,13 +58,16 @@ def checkpoint():
 
 def commit():
     commits = 0
+    synced_at = 0
     while True:
         batch = [waiting.get()]
         if way not in ("large", "erasing"):
             batch += [waiting.get() for _ in range(waiting.qsize())]
         for part in filter(None, parts(batch)):
             os.write(log, "".join(json.dumps(row) + "\n" for row in part).encode())
-            os.fdatasync(log)
+            if way != "throttled" or time.monotonic() > synced_at + 0.003:
+                synced_at = time.monotonic()
+                os.fdatasync(log)
         for _, done in batch:
             done.set()
         commits += any(own for own, _ in batch)
@@ -79,8 +87,20 @@ def transact(steps):
     return list(rows.items()), (200, json.dumps(steps))
 
 
+def take_or_release(key, owner, lease_ms):
+    holder, end, _ = data.get(key) or (None, 0, 0)
+    if lease_ms == "0":
+        return ([(key, None)], (200, "")) if holder == owner else ([], (409, ""))
+    if end > time.time():
+        return [], (409, "")
+    token = data.get("token", 0) + 1
+    return [("token", token), (key, (owner, time.time() + int(lease_ms) / 1000, token))], (200, str(token))
+
+
 def apply(key, body):
     """Returns the rows and the answer."""
+    if key.startswith("locks/"):
+        return take_or_release(key, *body.split(" "))
     if key == "txn":
         return transact(json.loads(body))
     if body is None:

@@ -1,0 +1,44 @@
+import Measurement
+
+/// The test of what the servers have recovered after a loss of power.
+struct RecoveryTest {
+    var isRunning = false
+    var visits: Visits?
+    /// Whether any such test has found a key that takes no write, or a lock that is never granted.
+    var hasStuckKey = false
+}
+
+extension LoadSession {
+    /// Tests what another restart could hide. The load must be at rest.
+    ///
+    /// - Parameter isWide: see ``SideRequests/makeRecoveryVisits(isWide:)``.
+    package func testRecovery(isWide: Bool) {
+        loop.perform { [self] in
+            recovery.isRunning = true
+            let visitAll = { [unowned self] in visit(service.makeRecoveryVisits(isWide: isWide)[...]) }
+            guard let stakes else { return visitAll() }
+            stakes.testEarlier(at: MonotonicClock.now(), then: visitAll)
+        }
+    }
+
+    private func visit(_ all: ArraySlice<Visits>) {
+        recovery.visits = all.first
+        guard phase == .rest, !recovery.hasStuckKey, let first = all.first else {
+            recovery.visits = nil
+            recovery.isRunning = false
+            return
+        }
+        first.run(at: MonotonicClock.now()) { [unowned self] areServed in
+            if !areServed { recovery.hasStuckKey = true }
+            visit(all.dropFirst())
+        }
+    }
+
+    /// Ends a test that was interrupted. The final reads must not meet its writes.
+    func endRecoveryTest(then done: @escaping () -> Void) {
+        guard phase == .epilogue else { return }
+        guard let visits = recovery.visits else { return done() }
+        visits.cancel()
+        loop.alarms.set(at: MonotonicClock.now() + .milliseconds(5)) { [unowned self] _ in endRecoveryTest(then: done) }
+    }
+}
