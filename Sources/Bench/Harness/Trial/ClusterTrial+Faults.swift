@@ -40,9 +40,6 @@ extension ClusterTrial {
             inject(losses, as: role)
             deployment.abilities.redirectClients?()
         }
-        guard case let count = seen.furtherLosses.count, count > 0 else { return }
-        let times = count == 1 ? "once more" : "\(count) more times"
-        seen.notes.append("all nodes lost power \(times) after the window, which counts in no figure")
     }
 
     private var furtherLosses: FurtherLosses? { FurtherLosses(after: plan, isSearch: environment.isSearch) }

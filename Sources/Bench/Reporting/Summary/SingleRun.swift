@@ -64,10 +64,18 @@ struct SingleRun {
         if let missed = outage.missed { return [Sentence(text: missed, tone: .doubt)] }
         let hasAnomalies = Figure.anomalies.reading(of: row)?.high ?? 0 > 0 && !row.verdict.isViolated
         let texts = [
-            row.firstFault.map { effect(of: $0, unlessHarmless: outage.noOutage) }, kindOfOutage, outage.overload,
+            row.firstFault.map { effect(of: $0, unlessHarmless: outage.noOutage) }, kindOfOutage, furtherLosses,
+            outage.overload,
             hasAnomalies ? conclusion(.anomalies).anomalies.map { "\($0) Its promise allows that." } : nil,
         ]
         return texts.compactMap(\.self).map { Sentence(text: $0) }
+    }
+
+    private var furtherLosses: String? {
+        let losses = (record.laterFaults ?? []).count { $0.form?.powerLoss != nil } / max(1, row.plan.nodes)
+        guard losses > 0 else { return nil }
+        let times = losses == 1 ? "once more" : "\(losses) more times"
+        return "After the window, all nodes lost power \(times). That counts in the verdict, and in no figure."
     }
 
     private var partialOutage: OutageRecord? { FirstFault(record)?.outage == nil ? nil : record.partialOutage }

@@ -113,6 +113,7 @@ struct PowerLossTests {
         #expect(run.result.status == status, "\(run.result.testDescription)")
         let record = try #require(run.records.first)
         #expect(record.faults.count == 2)
+        #expect(status != 0 || run.result.output.contains("all nodes lost power"), "\(run.result.testDescription)")
         #expect(record.laterFaults?.allSatisfy { $0.afterNanoseconds > record.windowNanoseconds } == true)
     }
 
