@@ -158,12 +158,14 @@ final class PowerSupply: CallWatcher {
         return "no node wrote to its folder just before it lost power, so its syncs weren't tested"
     }
 
-    /// The role of a loss of all members that could bring a pass nearer; nil if none can.
+    /// The role of a loss of all members that could bring a verdict nearer; nil if none can.
     var nextLoss: LossRole? {
+        let state = state.value
+        // No pass is possible then, but a loss under the load may show a lost write.
+        if state.unsyncedWrites > 0, !state.hasSynchronousFiles, lacksPlainLoss { return .plain }
         guard obstacle == nil else { return nil }
-        let evidence = state.value.evidence
-        if evidence.needsLoss { return .further }
-        return evidence.gap == nil && lacksPlainLoss ? .plain : nil
+        if state.evidence.needsLoss { return .further }
+        return state.evidence.gap == nil && lacksPlainLoss ? .plain : nil
     }
 
     private var lacksPlainLoss: Bool { state.value.evidence.losses > 0 && state.value.plainLosses == 0 }
