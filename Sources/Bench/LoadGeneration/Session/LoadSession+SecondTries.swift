@@ -29,6 +29,10 @@ extension LoadSession {
         guard phase == .epilogue, sendsSecondTries, !scripts.lacksAnswers, !isInterrupted,
             let judge = service.doubtingJudge, !judge.secondTries(inWave: 0, isEnding: false).operations.isEmpty
         else { return awaitConvergence() }
+        // The tries would fail at those accounts, and name another cause.
+        guard !recovery.hasStuckKey else {
+            return endSecondTries(obstacle: "some accounts took no transfer after the faults")
+        }
         let read = judge.harmlessRead
         // A new driver adds handlers to the loop, so none of those may be running.
         loop.perform { [self] in connectRivals(with: read) }
