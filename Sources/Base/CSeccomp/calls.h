@@ -26,7 +26,7 @@ extern long syscall(long number, ...);
 // The calls that a filter shows, in groups.
 #define CSECCOMP_SYNCS 1u
 #define CSECCOMP_SOCKETS 2u
-// Everything else that can make data durable, each open for writing, and ftruncate.
+// Everything else that can make data durable, each open for writing, and each truncation.
 #define CSECCOMP_DURABILITY 4u
 
 // Only x86-64 has these calls.
@@ -66,6 +66,7 @@ static inline int cseccomp_watch(unsigned groups) {
         CSECCOMP_ON(SYS_openat2, others),
         CSECCOMP_ON(SYS_creat, others),
         CSECCOMP_ON(SYS_ftruncate, others),
+        CSECCOMP_ON(SYS_truncate, others),
         CSECCOMP_ON_FLAGS(SYS_open, 1, writing, others),
         CSECCOMP_ON_FLAGS(SYS_openat, 2, writing, others),
         CSECCOMP_ON_FLAGS(SYS_msync, 2, waiting, others),
@@ -93,7 +94,7 @@ enum cseccomp_kind {
     CSECCOMP_OPEN,
     // openat2, whose flags lie in memory.
     CSECCOMP_OPEN_HOW,
-    // ftruncate.
+    // ftruncate and truncate.
     CSECCOMP_TRUNCATE,
     // io_submit.
     CSECCOMP_SUBMIT,
@@ -127,7 +128,7 @@ static inline enum cseccomp_kind cseccomp_kind_of(const struct seccomp_data *dat
     case SYS_bind: return CSECCOMP_BIND;
     case SYS_open: case SYS_creat: case SYS_openat: return CSECCOMP_OPEN;
     case SYS_openat2: return CSECCOMP_OPEN_HOW;
-    case SYS_ftruncate: return CSECCOMP_TRUNCATE;
+    case SYS_ftruncate: case SYS_truncate: return CSECCOMP_TRUNCATE;
     case SYS_io_submit: return CSECCOMP_SUBMIT;
     case SYS_io_uring_setup: return CSECCOMP_RING;
     default: return CSECCOMP_OTHER_SYNC;
@@ -145,11 +146,12 @@ static inline int cseccomp_next(int listener, struct cseccomp_call *call) {
         call->address = given[0];
         call->length = given[1];
     }
-    if (number == SYS_ftruncate) call->length = given[1];
-    if (number == SYS_open || number == SYS_creat) {
+    if (number == SYS_ftruncate || number == SYS_truncate) call->length = given[1];
+    if (number == SYS_open || number == SYS_creat || number == SYS_truncate) {
         call->descriptor = -1;
         call->address = given[0];
-        call->flags = number == SYS_open ? given[1] : 1;
+        // creat stands for O_WRONLY and O_TRUNC.
+        call->flags = number == SYS_open ? given[1] : 01 | 01000;
     }
     return 0;
 }

@@ -154,6 +154,28 @@ final class SyncLedgerTests {
         #expect(try (losePower() == nil) == isSynced)
     }
 
+    @Test(
+        "a truncation is as durable as a name, and what follows it is not",
+        arguments: [(false, "one", "one"), (false, "one new", "one"), (true, "", ""), (true, "new", "one two")])
+    func truncated(byOpening: Bool, present: String, remains: String) throws {
+        try sync("one two")
+        let file = try #require(SeenFile(at: folder + "/file"))
+        ledger?.truncations.note(file, to: byOpening ? 0 : 3, byOpening: byOpening)
+        try write(present)
+        _ = try losePower()
+        #expect(read() == remains)
+    }
+
+    @Test(
+        "a truncation takes nothing if it wasn't carried out, or the file was synced later", arguments: [false, true])
+    func outdatedTruncation(isSynced: Bool) throws {
+        try sync("one two")
+        ledger?.truncations.note(try #require(SeenFile(at: folder + "/file")), to: 3, byOpening: false)
+        if isSynced { try sync("one six") }
+        _ = try losePower()
+        #expect(read() == (isSynced ? "one six" : "one two"))
+    }
+
     @Test("a write is unsynced if no sync began while it was under way")
     func times() {
         var syncs = SyncTimes()

@@ -242,6 +242,18 @@ struct FolderImage: Sendable {
         throw DeploymentError("power-off couldn't copy $DATA\(path): \(reason)")
     }
 
+    /// Makes the truncations durable that a ledger has seen. It belongs to each moment at which the names become so.
+    func truncateFiles(as ledger: SyncLedger?) throws {
+        guard let ledger, !ledger.truncations.isEmpty else { return }
+        for (id, known) in copied {
+            guard let file = listing.files[id].flatMap({ SeenFile(at: folder + $0.path) }),
+                file.identity.id == id, file.identity.birth == known.birth,
+                let size = ledger.truncatedSize(of: file), size < AtomicFile.size(of: copy + known.path) ?? 0
+            else { continue }
+            try require(truncate(copy + known.path, size), known.path)
+        }
+    }
+
     /// Whether the folder has changed since.
     var isOutdated: Bool {
         var facts = stat()

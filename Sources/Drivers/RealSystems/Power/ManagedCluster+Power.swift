@@ -46,8 +46,10 @@ extension ManagedCluster {
         }
         defer { power.endWithholding(of: member)?.image?.discard() }
         try crash(member)
+        let ledger = power.ledgers[member].value
         power.endLedger(of: member)
         let image = try latest.atDeath()
+        if !image.kept.isEmpty { try image.truncateFiles(as: ledger) }
         if isTorn { try power.state.update { try image.tear(&$0.random) } }
         try image.restore()
         beginLedger(of: member)

@@ -87,6 +87,7 @@ extension ManagedCluster {
         defer { for process in processes { Glibc.kill(process, SIGCONT) } }
         guard let held = power.state.value.withholdings[member] else { return }
         let image = try held.image?.advanced(by: held.syncs.reduce(SyncedData()) { $0.union($1.data) })
+        try image?.truncateFiles(as: power.ledgers[member].value)
         image?.listing.awaitNextTick()
         power.state.update {
             $0.withholdings[member]?.image = image

@@ -15,9 +15,7 @@ extension SyncLedger {
         case CSECCOMP_SUBMIT: blindness = Self.submitNote
         case CSECCOMP_SYNCED_WRITE: noteSyncedWrite(call)
         case CSECCOMP_OPEN, CSECCOMP_OPEN_HOW: noteOpen(call, at: now)
-        case CSECCOMP_TRUNCATE:
-            guard let file = SeenFile(at: call.descriptorLink) else { break }
-            note(trimOf: file, to: Int(clamping: call.facts.length), at: now)
+        case CSECCOMP_TRUNCATE: noteTruncation(call, at: now)
         default: break
         }
         guard synchronous.count > Self.mostFiles else { return }
@@ -41,11 +39,21 @@ extension SyncLedger {
         if call.file == nil, call.isWaiting { blindness = "its node has written to an unknown file with RWF_DSYNC" }
     }
 
+    private mutating func noteTruncation(_ call: HeldCall, at now: Int) {
+        let path = call.facts.descriptor < 0 ? call.openedFile : call.descriptorLink
+        guard let file = path.flatMap(SeenFile.init) else { return }
+        let size = Int(clamping: call.facts.length)
+        note(trimOf: file, to: size, at: now)
+        truncations.note(file, to: size, byOpening: false)
+    }
+
     private mutating func noteOpen(_ call: HeldCall, at now: Int) {
         let flags = call.openFlags ?? O_WRONLY | O_DSYNC
         guard flags & O_ACCMODE != O_RDONLY else { return }
         if flags & O_DSYNC == 0 {
-            synchronous.notePlainOpen(of: call.openedFile.flatMap(SeenFile.init))
+            let file = call.openedFile.flatMap(SeenFile.init)
+            synchronous.notePlainOpen(of: file)
+            if let file, flags & O_TRUNC != 0 { truncations.note(file, to: 0, byOpening: true) }
         } else if let path = call.openedFile {
             synchronous.noteOpen(of: path, by: call.facts.thread, at: now)
         } else if call.isWaiting {

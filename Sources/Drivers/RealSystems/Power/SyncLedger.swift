@@ -34,6 +34,7 @@ struct SyncLedger: Sendable {
 
     let folder: String
     var synchronous = SynchronousFiles()
+    var truncations = Truncations()
     /// Why syncs may have gone unseen; nil if none has.
     var blindness: String?
     /// An image may share the copies, which must then stay as they are.
@@ -88,6 +89,7 @@ struct SyncLedger: Sendable {
         syncsOfAll += 1
         guard !Self.isFrequent(syncsOfAll, among: syncs) else { return takeAllForSynced(at: time) }
         wholeTime = time
+        truncations = Truncations()
         let files = SeenFile.all(in: folder)
         // The listing may miss a file that is being renamed.
         for missed in Set(entries.keys).subtracting(files.map(\.identity)) {
@@ -105,6 +107,7 @@ struct SyncLedger: Sendable {
         if entry.syncs == 0 { entry.firstSync = syncs }
         entry.syncs += 1
         entry.trim = nil
+        truncations.note(syncOf: file)
         entry.stamp = file.stamp
         entries[file.identity] = entry
         guard makesCopies, blindness == nil, !isLog(file.identity) else { return copies.remove(file.identity) }
@@ -117,6 +120,7 @@ struct SyncLedger: Sendable {
     private mutating func takeAllForSynced(at time: Int) {
         wholeTime = time
         entries = [:]
+        truncations = Truncations()
         discardCopies()
     }
 
@@ -139,6 +143,11 @@ struct SyncLedger: Sendable {
         if isCertain, let path = copies.path(of: file.identity) { return .copy(path: path, entry.stamp) }
         if entry.hasAll(of: file) { return .all }
         return isCertain && file.stamp.size > entry.stamp.size ? .start(entry.stamp) : .untold
+    }
+
+    /// See ``Truncations/size(of:)``. Nil if later writes to the file may be durable.
+    func truncatedSize(of file: SeenFile) -> Int? {
+        blindness == nil && !synchronous.contains(file) ? truncations.size(of: file) : nil
     }
 
     /// Why the remains of a file are untold.

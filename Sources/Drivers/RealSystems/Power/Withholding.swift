@@ -36,6 +36,7 @@ struct Withholding: Sendable {
             }
             return remains
         }
+        try image?.truncateFiles(as: ledger)
     }
 
     /// Names a spared file that the loss of power hasn't tested, as it would by a sync or by a write to a log.
