@@ -55,6 +55,23 @@ final class SyncLedgerTests {
         #expect(["old", "file", "new"].map(read) == ["old", "two", ""])
     }
 
+    @Test("folders keep their inodes and their modes")
+    func folders() throws {
+        try #require(mkdir(folder + "/data", 0o750) == 0)
+        try sync("one", to: "data/file")
+        func facts() -> [UInt] {
+            ["", "/data"].flatMap { path in
+                var own = stat()
+                #expect(lstat(folder + path, &own) == 0)
+                return [own.st_ino, UInt(own.st_mode)]
+            }
+        }
+        let before = facts()
+        _ = try losePower { mkdir(folder + "/later", 0o700) }
+        #expect(facts() == before)
+        #expect(read("data/file") == "one" && access(folder + "/later", F_OK) != 0)
+    }
+
     @Test("a sync of all files covers each", arguments: [1, 9])
     func all(times: Int) throws {
         try sync("one")

@@ -284,11 +284,30 @@ struct FolderImage: Sendable {
         }
     }
 
-    /// Puts the image in the folder's place.
+    /// Puts the image in the folder's place. Folders keep their inodes, by which PostgreSQL finds its old shared memory.
     func restore() throws {
-        try require(rename(folder, folder + ".lost"), "")
-        try require(rename(copy, folder), "")
-        FileTree.remove(folder + ".lost")
+        try restore("")
+        discard()
+    }
+
+    private func restore(_ path: String) throws {
+        let source = copy + path
+        let target = folder + path
+        guard let mode = Self.modeOfFolder(source) else { return try require(rename(source, target), path) }
+        if Self.modeOfFolder(target) == nil { try require(mkdir(target, 0o700), path) }
+        try require(cfiles_copy_attributes(source, target), path)
+        for own in [source, target] { try require(chmod(own, mode | 0o700), path) }
+        for name in AtomicFile.names(in: target) {
+            let stays = [source, target].allSatisfy { Self.modeOfFolder("\($0)/\(name)") != nil }
+            if !stays { FileTree.remove("\(target)/\(name)") }
+        }
+        for name in AtomicFile.names(in: source) { try restore("\(path)/\(name)") }
+        try require(chmod(target, mode), path)
+    }
+
+    private static func modeOfFolder(_ path: String) -> mode_t? {
+        var facts = stat()
+        return lstat(path, &facts) == 0 && facts.st_mode & S_IFMT == S_IFDIR ? facts.st_mode & 0o7777 : nil
     }
 
     func discard() { FileTree.remove(copy) }
