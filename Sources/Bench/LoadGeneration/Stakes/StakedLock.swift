@@ -41,7 +41,9 @@ final class StakedLock {
     private let requests: Requests
 
     private var state = State.wanted
-    private var lock: UInt16 = 0
+    private(set) var lock: UInt16 = 0
+    /// A lock that has been held and released, for the first attempt.
+    var usedLock: UInt16?
     private var release: Release?
     /// Counts up with each attempt, since a fault may have cut a client off.
     var client = 0
@@ -97,7 +99,8 @@ final class StakedLock {
     /// Lets the holder try until it has a lock.
     func take(at sent: UInt64, until deadline: UInt64) {
         guard state == .wanted, sent < deadline else { return state = .released }
-        lock = requests.newLock()
+        let used = usedLock.take()
+        lock = used ?? requests.newLock()
         acquire(lock, as: 2 * slot) { [self] granted, now in
             client += 1
             guard let granted else {
@@ -109,7 +112,7 @@ final class StakedLock {
             addRivals(firstRivals)
             requests.setAlarm(max(now, sent + lease / 5 * 3)) { self.challenge(at: $0) }
             requests.setAlarm(max(now, sent + lease)) { _ in self.expire() }
-            onGrant(requests.marker(lock))
+            onGrant(used == nil ? requests.marker(lock) : nil)
         }
     }
 

@@ -26,6 +26,11 @@ final class StakedLocks: Stakes {
     private var ofBlackout: [StakedLock] = []
     private var withdrawals = 0
     private var clientOfBlackout = 0
+    /// Locks that a blackout has released. Recovery may take an old release for that of a later grant.
+    private var usedLocks: [UInt16] = []
+    private var takings = 0
+    /// Whether the first fault waits for a lock to be taken a second time.
+    private var isRetaking = false
     private var comingFault: (number: Int, time: UInt64)?
     private var deadline: UInt64 = 0
     /// Whether the earlier locks have been tested since the latest fault, so that the servers should be up.
@@ -50,6 +55,7 @@ final class StakedLocks: Stakes {
 
     func place(before fault: Int, at now: UInt64) {
         comingFault = (fault, now)
+        isRetaking = isRetaking && fault == latestFault
         let isServing = all.isEmpty || areEarlierTested
         areEarlierTested = false
         ofBlackout = []
@@ -62,6 +68,23 @@ final class StakedLocks: Stakes {
         deadline = now + plan.pace.timeout(isServing ? Self.wait.first : Self.wait.later)
         let lock = StakedLock(slot: slot, lease: lease, timeout: plan.timeoutNanoseconds, requests, at: now)
         all.append(lock)
+        lock.take(at: now, until: deadline)
+        if all.count == 1, plan.isUsersOwn, !plan.losesPower { takeTwice(at: now) }
+    }
+
+    /// Stakes a lock that has been released before, as a blackout does.
+    private func takeTwice(at now: UInt64, used: UInt16? = nil) {
+        isRetaking = false
+        guard let slot = freeSlot else { return }
+        let lock = StakedLock(
+            slot: slot, lease: plan.workload.leaseNanoseconds, timeout: plan.timeoutNanoseconds, requests, at: now)
+        lock.usedLock = used
+        lock.onGrant = { [unowned self, unowned lock] _ in
+            guard used == nil else { return isRetaking = false }
+            lock.withdraw { self.takeTwice(at: MonotonicClock.now(), used: lock.lock) }
+        }
+        all.insert(lock, at: 0)
+        isRetaking = true
         lock.take(at: now, until: deadline)
     }
 
@@ -116,6 +139,8 @@ final class StakedLocks: Stakes {
         let lock = StakedLock(
             slot: slot, lease: plan.workload.leaseNanoseconds, timeout: plan.timeoutNanoseconds, requests, at: now)
         lock.client = client
+        takings += 1
+        if takings % 3 == 0 { lock.usedLock = usedLocks.popLast() }
         lock.onGrant = { done(.written(marker: $0)) }
         all.append(lock)
         ofBlackout.append(lock)
@@ -128,7 +153,9 @@ final class StakedLocks: Stakes {
         ofBlackout = []
         var left = locks.count
         for lock in locks {
+            let wasHeld = lock.isHeld
             lock.withdraw { [self] in
+                if wasHeld { usedLocks = usedLocks.suffix(Self.mostOverlapping) + [lock.lock] }
                 all.removeAll { $0 === lock && lock.isIdle }
                 left -= 1
                 if left == 0 { done() }
@@ -138,10 +165,13 @@ final class StakedLocks: Stakes {
 
     func testEarlier(at now: UInt64, then done: @escaping () -> Void) {
         areEarlierTested = true
+        // A release may have been lost with the power.
+        usedLocks = []
         settle(at: now, then: done)
     }
 
     func isPlacing(at now: UInt64) -> Bool {
+        if isRetaking, now < deadline { return true }
         guard let latest = all.last, latest.isWanted else { return false }
         // An older lock serves too, so a fault that may end an outage hardly waits.
         return now < (all.contains(where: \.isHeld) ? latest.began + .milliseconds(20) : deadline)
