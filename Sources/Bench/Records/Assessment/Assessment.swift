@@ -142,7 +142,11 @@ package enum Assessment {
         guard record.verdict.isCorrect, !record.plan.runsInSimulator, record.storage != .memory else { return nil }
         let faults = record.happenedFaults
         if faults.contains(where: { $0.powerLoss != nil }) {
-            guard mostNodesWithoutPower(under: faults) < record.plan.nodes else { return nil }
+            guard mostNodesWithoutPower(under: faults) < record.plan.nodes else {
+                let isTorn = faults.contains { $0.powerLoss == .torn }
+                return isTorn
+                    ? nil : "each sync reached the disk whole or not at all; 'power-off all torn' tears writes"
+            }
             return "the nodes that kept power can make up for missing syncs; 'power-off all' tests those"
         }
         let killed = faults.compactMap(\.killedNode).filter { !faults.contains(.wipe($0)) }

@@ -12,7 +12,10 @@ struct DoubtMarks {
         let verdict = row.verdict.isViolated ? ["VIOLATED"] : row.isUnproved ? ["unproved"] : []
         guard let reason = row.gravestDoubt else { return verdict.joined() }
         if !reasons.contains(reason) { reasons.append(reason) }
-        if [.noisyHost, .notSteady, .stoodStill].contains(reason) {
+        // A fault does explain the errors of an outage that outlasts the window.
+        let isLate =
+            reason == .errors && row.records.flatMap(\.validity.notes).contains { $0.contains("after the window") }
+        if isLate || [.noisyHost, .notSteady, .stoodStill].contains(reason) {
             notes[reason, default: []].formUnion(
                 row.records.flatMap(\.validity.notes).filter { $0.hasPrefix(reason.rawValue) })
         }

@@ -75,7 +75,7 @@ struct SingleRun {
         let losses = (record.laterFaults ?? []).count { $0.form?.powerLoss != nil } / max(1, row.plan.nodes)
         guard losses > 0 else { return nil }
         let times = losses == 1 ? "once more" : "\(losses) more times"
-        return "After the window, all nodes lost power \(times). That counts in the verdict, and in no figure."
+        return "After the window, all nodes lost power \(times). Throughput, latency and outages leave that out."
     }
 
     private var partialOutage: OutageRecord? { FirstFault(record)?.outage == nil ? nil : record.partialOutage }
@@ -124,13 +124,16 @@ struct SingleRun {
     /// Says how much of the longest outage is coordbench's own doing.
     private var holdOfSyncs: String {
         let outages = (record.sides.first ?? []).flatMap { $0.outages ?? [] }
-        guard let longest = partialOutage ?? outages.max(by: { $0.nanoseconds < $1.nanoseconds }) else { return "" }
+        let all = [partialOutage].compactMap(\.self) + outages
+        guard let longest = all.max(by: { $0.nanoseconds < $1.nanoseconds }) else { return "" }
+        let isNamed = partialOutage.map { $0.nanoseconds == longest.nanoseconds } ?? true
+        let outage = isNamed ? "that outage" : "the longest time without any service"
         let parts = record.faults.filter { $0.form?.powerLoss != nil }.compactMap { fault in
             fault.happenedAfterNanoseconds.map { longest.nanoseconds(from: fault.afterNanoseconds, to: $0) }
         }
         guard !row.plan.runsInSimulator, let part = parts.max(), part > 0 else { return "" }
         let time = HumanUnits.duration(Double(part))
-        return " Of that outage, \(time) came before the loss, while coordbench held syncs back."
+        return " Of \(outage), \(time) came before the loss, while coordbench held syncs back."
     }
 
     var timeline: [Block] {
