@@ -2,17 +2,27 @@
 struct FollowedWrite {
     /// A file of one member. The segments of a log, and other files that differ only by numbers or hashes, count as one.
     struct File: Hashable {
+        private static let digits = UInt8(ascii: "0")...UInt8(ascii: "9")
+        private static let hexLetters = UInt8(ascii: "a")...UInt8(ascii: "f")
+        private static let star = UInt8(ascii: "*")
+
         let member: Int
         let name: String
 
         init(_ path: String, of member: Int) {
             self.member = member
-            var name = "$DATA"
-            let hashes = path.replacing(/[0-9a-f]{6,}/) { $0.output.contains(where: \.isNumber) ? "0" : $0.output }
-            for character in hashes where !character.isNumber || name.last != "*" {
-                name.append(character.isNumber ? "*" : character)
+            var name = Array("$DATA".utf8)
+            var rest = Array(path.utf8)[...]
+            while let first = rest.first {
+                let word = rest.prefix { Self.digits.contains($0) || Self.hexLetters.contains($0) }
+                let isHash = word.count >= 6 && word.contains(where: Self.digits.contains)
+                for byte in isHash ? [Self.digits.lowerBound] : word.isEmpty ? [first] : word {
+                    let isDigit = Self.digits.contains(byte)
+                    if !isDigit || name.last != Self.star { name.append(isDigit ? Self.star : byte) }
+                }
+                rest = rest.dropFirst(max(1, word.count))
             }
-            self.name = name
+            self.name = String(decoding: name, as: UTF8.self)
         }
     }
 
