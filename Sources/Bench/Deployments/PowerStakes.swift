@@ -10,8 +10,15 @@ package enum LossRole {
     case repeatable
     /// It is one of those. Its restart comes at once and releases the users, so they may wait until then.
     case further
+    /// One of those that comes under the load, when the nodes are at some rare work, such as a checkpoint.
+    case aimed
+    /// One of two in a row. The second comes in the recovery from the first.
+    case double
     /// The last of those. It has no stakes and no chosen writes, since those can hide a defect too.
     case plain
+
+    package var followsWindow: Bool { self == .further || comesUnderLoad }
+    package var comesUnderLoad: Bool { self == .aimed || self == .double || self == .plain }
 }
 
 /// The load's part in a `power-off`.

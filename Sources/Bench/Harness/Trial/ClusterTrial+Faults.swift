@@ -25,13 +25,13 @@ extension ClusterTrial {
         let end = MonotonicClock.now() + (furtherLosses?.longestNanoseconds ?? 0)
         while isUp, load.waitForRest() {
             let hasTime = seen.furtherLosses.count < FurtherLosses.most && MonotonicClock.now() < end
-            let role = hasTime ? deployment.abilities.nextLoss?() : nil
             let isFirst = seen.furtherLosses.isEmpty
-            if isFirst, role == .further, let furtherLosses { environment.interruption.report(furtherLosses.notice) }
+            let nextRole = { [self] in hasTime ? deployment.abilities.nextLoss?() : nil }
             // After the last loss, the final reads and writes reach all keys.
-            guard load.testRecovery(isWide: isFirst && role != nil, environment.interruption), isUp,
-                let role, let losses = furtherLosses
+            guard load.testRecovery(isWide: isFirst && nextRole() != nil, environment.interruption), isUp,
+                let role = nextRole(), let losses = furtherLosses, !showsViolation
             else { break }
+            if isFirst, role != .plain { environment.interruption.report(losses.notice) }
             let needed = seen.answersBetweenLosses
             guard load.goOn(untilServed: needed, environment.interruption).count == needed.count else {
                 seen.load?.lacksLaterService = true
@@ -43,6 +43,12 @@ extension ClusterTrial {
     }
 
     private var furtherLosses: FurtherLosses? { FurtherLosses(after: plan, isSearch: environment.isSearch) }
+
+    /// Whether the history so far breaks the promise. Judging takes time, so it happens ever more rarely.
+    private var showsViolation: Bool {
+        guard seen.furtherLosses.count.nonzeroBitCount <= 1, plan.ranks == nil else { return false }
+        return load.judge { .seconds(2) }.verdicts.contains(where: \.verdict.isViolated)
+    }
 
     /// Whether all faults have struck, and all nodes should serve.
     private var isUp: Bool {
@@ -63,9 +69,9 @@ extension ClusterTrial {
         if role == .plain {
             // A server may rebuild its fencing counter from the locks that are held, so none is.
             target.stake = { [self] _ in if plan.family == .locks { _ = load.holdUsers() } }
-            seen.plainLosses.insert(seen.furtherLosses.count)
         }
-        let schedule = target.run(schedule(of: losses.plan, from: start))
+        if role.comesUnderLoad { seen.plainLosses.insert(seen.furtherLosses.count) }
+        let schedule = target.run(schedule(of: losses.plan(for: role), from: start))
         load.releaseUsers()
         load.endTurn()
         seen.furtherLosses.append(schedule.records.map { $0.delayed(by: start - seen.windowStart) })

@@ -1,15 +1,18 @@
+import Deployments
 import LoadGeneration
 import ProtocolKit
 import Records
 
 /// The losses of power that follow a trial's window. One loss tests only one moment of one write, and a store may have many.
 struct FurtherLosses {
-    static let most = 50
+    static let most = 100
     /// Service has a quarter of this time to come back.
     private static let turnNanoseconds = UInt64.seconds(240)
 
     /// The trial with one such loss as its faults.
-    private(set) var plan: PlannedTrial
+    private var plan: PlannedTrial
+    /// The faults of another loss that follows the restart at once.
+    private let secondLoss: [TimedFault]
     /// No further one begins after this time.
     let longestNanoseconds: UInt64
 
@@ -23,12 +26,22 @@ struct FurtherLosses {
             return nil
         }
         let tearing = trial.faults.contains { $0.form?.powerLoss == .torn } ? " torn" : ""
-        let losses = (0..<trial.nodes).map { "\($0 == 0 ? "served+100ms" : "+0s") power-off \($0)\(tearing)" }
-        let restarts = (0..<trial.nodes).map { "\($0 == 0 ? "+10ms" : "+0s") restart \($0)" }
-        guard let faults = try? (losses + restarts).map(TimedFault.init(parsing:)) else { return nil }
+        func faults(at cue: String) throws -> [TimedFault] {
+            let losses = (0..<trial.nodes).map { "\($0 == 0 ? cue : "+0s") power-off \($0)\(tearing)" }
+            let restarts = (0..<trial.nodes).map { "\($0 == 0 ? "+10ms" : "+0s") restart \($0)" }
+            return try (losses + restarts).map(TimedFault.init(parsing:))
+        }
+        guard let first = try? faults(at: "served+100ms"), let second = try? faults(at: "+10ms") else { return nil }
+        secondLoss = second
         plan = trial
-        plan.faults = faults
+        plan.faults = first
         plan.windowNanoseconds = Self.turnNanoseconds
+    }
+
+    func plan(for role: LossRole) -> PlannedTrial {
+        var own = plan
+        if role == .double { own.faults += secondLoss }
+        return own
     }
 
     var notice: String {

@@ -15,7 +15,7 @@ package struct Observations: Sendable {
     package var faults: [FaultRecord] = []
     /// For each loss of power after the window, its faults.
     package var furtherLosses: [[FaultRecord]] = []
-    /// The positions of those that had no stakes.
+    /// The positions of those that came under the load, and needed no stake.
     package var plainLosses: Set<Int> = []
     package var leaders: [LeaderSighting] = []
     package var history: HistoryObservation?

@@ -52,6 +52,7 @@ extension ManagedCluster {
         if !image.kept.isEmpty { try image.truncateFiles(as: ledger) }
         if isTorn { try power.state.update { try image.tear(&$0.random) } }
         try image.restore()
+        power.gate.update { $0.expectRecovery(of: member) }
         beginLedger(of: member)
     }
 
@@ -117,8 +118,7 @@ extension ManagedCluster {
 
     /// Returns whether all threads had stopped already, or wait in a held call.
     private func stopThreads(of processes: [pid_t], member: Int) -> Bool {
-        let state = power?.state.value
-        let calls = (state?.withholdings[member]?.calls ?? []) + (state?.gated[member] ?? [])
+        let calls = (power?.state.value.withholdings[member]?.calls ?? []) + (power?.gate.value.calls[member] ?? [])
         let held = calls.map { pid_t($0.facts.thread) }
         var areStill = true
         for process in processes {
@@ -142,9 +142,10 @@ extension ManagedCluster {
             withholding.synced != SyncedData() || !withholding.writes.isEmpty || withholding.image?.isOutdated == true
             || changed.contains { $0.hasPrefix(withholding.folder + "/") }
         let mixed = open.mixed.first { changed.contains($0) }
+        let isGated = power.gate.value.calls[member] != nil
         power.state.update {
             // The earlier losses have tested the logs, and a busy one has changes at any time.
-            if $0.gated[member] == nil { $0.sparedChanges = $0.sparedChanges ?? withholding.sparedChanges }
+            if !isGated { $0.sparedChanges = $0.sparedChanges ?? withholding.sparedChanges }
             if usesFolder { $0.hasMetWrites = true }
             if let mixed { $0.mixedFile = Printable.line(mixed.replacing(withholding.folder, with: "$DATA")) }
         }

@@ -12,7 +12,12 @@ extension ManagedCluster {
     func takeImagesAndPassSyncs(of struck: [Int], _ power: PowerSupply, _ stakes: PowerStakes) throws
         -> (files: [WritableFiles], isAtOnce: Bool)
     {
-        if stakes.role == .plain { return (try takeImagesBeforeNextSyncs(of: struck, power), true) }
+        power.state.update {
+            if stakes.role == .sampled { $0.isSampled = true }
+            if stakes.role.followsWindow { $0.evidence.isRepeated = true }
+            if stakes.role == .plain { $0.plainLosses += 1 }
+        }
+        if stakes.role.comesUnderLoad { return (try takeImagesAtGate(of: struck, power, as: stakes.role), true) }
         let isBlackout = members.with { all in all.indices.allSatisfy { struck.contains($0) || all[$0].groups.isEmpty }
         }
         guard isBlackout, let load = stakes.load, var writes = load.holdUsers() else {
@@ -28,10 +33,13 @@ extension ManagedCluster {
         var follower = WriteFollower(
             cluster: self, power: power, load: load, struck: struck, mapped: files.flatMap(\.mapped),
             sparesGaps: [.planned, .sampled].contains(stakes.role) && earlier.losses == 0)
-        let trail = try follower.follow(writes)
-        power.state.update {
-            if stakes.role == .sampled { $0.isSampled = true }
-            if stakes.role == .further { $0.evidence.isRepeated = true }
+        let laggard = power.dueLaggard
+        let trail = try follower.follow(writes, leavingBehind: laggard)
+        power.state.update { $0.laggards.seen.formUnion(follower.laggards) }
+        if let laggard, trail.cutGaps.isEmpty, trail.lateFile == nil {
+            power.state.update { $0.laggards.tested.formUnion(follower.latestLaggards.union([laggard])) }
+            isAtOnce = stakes.role == .further
+            return (files, isAtOnce)
         }
         // A gap tests only the recovery. More writes would be left in doubt, and a bank can't tell many apart.
         isAtOnce = stakes.role == .further && !trail.cutGaps.isEmpty
@@ -43,13 +51,17 @@ extension ManagedCluster {
     }
 
     /// Lets no further sync begin while the load goes on. Just before a sync, most is at risk.
-    private func takeImagesBeforeNextSyncs(of struck: [Int], _ power: PowerSupply) throws -> [WritableFiles] {
-        power.state.update { state in
-            for member in struck { state.gated[member] = [] }
-            state.plainLosses += 1
+    private func takeImagesAtGate(of struck: [Int], _ power: PowerSupply, as role: LossRole) throws -> [WritableFiles] {
+        if role == .aimed { power.gate.update { $0.moments.aimAtDueMoment() } }
+        wait(.seconds(20)) { !power.gate.value.moments.isAiming }
+        power.gate.update {
+            $0.moments.giveUpAim()
+            $0.close(for: struck)
         }
         wait(power.stepNanoseconds)
-        return try takeImages(of: struck, power)
+        let files = try takeImages(of: struck, power)
+        if role == .double, power.gate.value.moments.isRecoveryDue { power.gate.update { $0.moments.aimAtRecovery() } }
+        return files
     }
 
     func wait(_ nanoseconds: UInt64, until isDone: () -> Bool = { false }) {

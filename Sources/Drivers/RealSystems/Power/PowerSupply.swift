@@ -38,18 +38,15 @@ final class PowerSupply: CallWatcher {
         /// Whether other trials make up for the moments that this one leaves out.
         var isSampled = false
         var plainLosses = 0
-        /// By member, the syncs that wait without having begun. Nil for a member whose syncs may begin.
-        var gated: [Int: [HeldCall]] = [:]
+        /// The members without whose sync a write was answered, and those that have lacked such a write in a loss.
+        var laggards: (seen: Set<Int>, tested: Set<Int>) = ([], [])
         var random: SeededGenerator
     }
 
     static let ringNote = "power-off can't follow io_uring, so the nodes were told that the kernel has none"
 
-    private static let plainNote =
-        "a pass needs one more loss of power after the window, which takes a steady load, all nodes up, "
-        + "and neither --requests nor 'run:'"
-
     let state: Guarded<State>
+    let gate = Guarded(SyncGate())
     let seed: UInt64
     /// The time between two requests that are staked while syncs are withheld.
     let stepNanoseconds: UInt64
@@ -152,8 +149,7 @@ final class PowerSupply: CallWatcher {
         if let obstacle { return obstacle }
         let state = state.value
         guard state.longestNanoseconds != nil, !state.hasMetWrites else {
-            return state.evidence.gap ?? state.sparedChanges
-                ?? (lacksPlainLoss && !state.isSampled ? Self.plainNote : nil)
+            return state.evidence.gap ?? state.sparedChanges ?? lackOfLosses
         }
         return "no node wrote to its folder just before it lost power, so its syncs weren't tested"
     }
@@ -161,14 +157,41 @@ final class PowerSupply: CallWatcher {
     /// The role of a loss of all members that could bring a verdict nearer; nil if none can.
     var nextLoss: LossRole? {
         let state = state.value
-        // No pass is possible then, but a loss under the load may show a lost write.
-        if state.unsyncedWrites > 0, !state.hasSynchronousFiles, lacksPlainLoss { return .plain }
+        // No pass is possible then. But if the chosen writes all had syncs, a loss under the load may show a lost one.
+        let mayProve = state.unsyncedWrites > 0 && state.evidence.unsyncedKind == nil && !state.hasSynchronousFiles
+        if mayProve, state.plainLosses == 0 { return .plain }
         guard obstacle == nil else { return nil }
         if state.evidence.needsLoss { return .further }
-        return state.evidence.gap == nil && lacksPlainLoss ? .plain : nil
+        return state.evidence.gap == nil ? closingLoss : nil
     }
 
-    private var lacksPlainLoss: Bool { state.value.evidence.losses > 0 && state.value.plainLosses == 0 }
+    /// The next of the losses that follow when the chosen writes have been tested.
+    private var closingLoss: LossRole? {
+        let state = state.value
+        guard state.evidence.losses > 0 else { return nil }
+        if dueLaggard != nil { return .further }
+        let moments = gate.value.moments
+        if moments.due != nil { return .aimed }
+        if moments.isRecoveryDue { return .double }
+        return state.plainLosses == 0 ? .plain : nil
+    }
+
+    /// The member that should lack an answered write in the next loss. Recovery may trust any one disk too much.
+    var dueLaggard: Int? {
+        let state = state.value
+        guard state.evidence.losses > 0, state.evidence.gap == nil else { return nil }
+        return state.laggards.seen.subtracting(state.laggards.tested).min()
+    }
+
+    private var lackOfLosses: String? {
+        let state = state.value
+        guard closingLoss != nil, !state.isSampled else { return nil }
+        guard !state.evidence.isRepeated else {
+            return "the further losses of power ended before all moments were tested"
+        }
+        return "a pass needs further losses of power after the window, which take a steady load, all nodes up, "
+            + "and neither --requests nor 'run:'"
+    }
 
     /// A blind spot that no further loss can remove.
     private var obstacle: String? {
@@ -216,9 +239,11 @@ final class PowerSupply: CallWatcher {
 
     private func holdsAtGate(_ call: HeldCall) -> Bool {
         var isHeld = false
-        state.update {
-            isHeld = $0.gated[call.member] != nil
-            $0.gated[call.member]?.append(call)
+        ledgers[call.member].update { ledger in
+            gate.update { isHeld = $0.holds(call, after: ledger, among: ledgers.indices) }
+        }
+        if isHeld, call.facts.kind == CSECCOMP_FSYNC, let file = SeenFile(at: call.descriptorLink) {
+            ledgers[call.member].update { $0?.truncations.note(comingSyncOf: file) }
         }
         return isHeld
     }
@@ -227,11 +252,9 @@ final class PowerSupply: CallWatcher {
     @discardableResult
     func endWithholding(of member: Int) -> Withholding? {
         var ended: Withholding?
+        state.update { ended = $0.withholdings.removeValue(forKey: member) }
         var gated: [HeldCall] = []
-        state.update {
-            ended = $0.withholdings.removeValue(forKey: member)
-            gated = $0.gated.removeValue(forKey: member) ?? []
-        }
+        gate.update { gated = $0.open(for: member) }
         ledgers[member].update { $0?.makesCopies = true }
         for call in gated { ledgers[member].update { $0?.note(call) } }
         for call in gated + (ended?.calls ?? []) { call.release() }

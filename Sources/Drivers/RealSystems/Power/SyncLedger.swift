@@ -99,8 +99,10 @@ struct SyncLedger: Sendable {
         for file in files { take(file, ranges: nil, at: time) }
     }
 
+    func isNew(_ file: SeenFile) -> Bool { entries[file.identity] == nil && file.identity.birth > wholeTime }
+
     private mutating func take(_ file: SeenFile, ranges: Set<Range<Int>>?, at time: Int) {
-        let isNew = entries[file.identity] == nil && file.identity.birth > wholeTime
+        let isNew = isNew(file)
         var entry = entries[file.identity] ?? Entry(stamp: file.stamp)
         // Recovery may sync all files once, which would use up the budget.
         let mayMatch = entry.syncs == 0 && entry.stamp == file.stamp && entry.firstChangeTime == file.changeTime

@@ -22,6 +22,9 @@ struct Truncations: Sendable {
         entries[file.identity] = entry
     }
 
+    /// Takes a sync that won't begin. Its file is still open, so nothing has written the new data out.
+    mutating func note(comingSyncOf file: SeenFile) { entries[file.identity]?.isReplaced = false }
+
     mutating func note(syncOf file: SeenFile) { entries[file.identity] = nil }
 
     /// The most bytes that a file keeps after a sync of any other; nil if it has no such bound.

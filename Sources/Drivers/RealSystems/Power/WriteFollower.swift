@@ -40,11 +40,16 @@ struct WriteFollower {
     /// Whether the members may still work on earlier writes, whose syncs would look like the next one's.
     var hasBacklog = true
 
-    mutating func follow(_ writes: BlackoutWrites) throws -> WriteTrail {
+    /// The members without whose sync several others have had a single write answered: any such write, and the latest.
+    var laggards: Set<Int> = []
+    var latestLaggards: Set<Int> = []
+
+    /// - Parameter laggard: a member that should lack the last write. The trail then stays empty.
+    mutating func follow(_ writes: BlackoutWrites, leavingBehind laggard: Int?) throws -> WriteTrail {
         var trail = WriteTrail(writes, members: struck.count, after: power.state.value.evidence, seed: power.seed)
         guard cluster.members.with({ all in struck.contains { !all[$0].isPaused } }) else { return trail }
         do {
-            try follow(&trail)
+            if let laggard { try leave(behind: laggard, &trail) } else { try follow(&trail) }
         } catch let late as LateSync {
             trail.lateFile = late.path
         } catch let cut as Cut {
@@ -73,6 +78,16 @@ struct WriteFollower {
             if trail.testedDoubts.isEmpty || stopsInTime(after: write) { break }
             trail.reopen()
             savedWrites += 1
+        }
+    }
+
+    /// It gives up after some writes, since the member may be a leader by now.
+    private mutating func leave(behind member: Int, _ trail: inout WriteTrail) throws {
+        guard let place = struck.firstIndex(of: member) else { return }
+        // The first write shows how long an answer takes.
+        for count in 0..<8 {
+            guard try followOne(in: &trail, from: (place + 1) % struck.count) != nil else { return }
+            if count > 0, latestLaggards.contains(member) { return }
         }
     }
 
@@ -108,14 +123,16 @@ struct WriteFollower {
     }
 
     /// Nil if no write is answered in time.
-    private mutating func followOne(in trail: inout WriteTrail) throws -> FollowedWrite? {
+    ///
+    /// - Parameter first: the position of the member that syncs first, unless the trail is to choose it.
+    private mutating func followOne(in trail: inout WriteTrail, from first: Int? = nil) throws -> FollowedWrite? {
         let patience = patience(steps: 30)
         while !patience.isOver {
             try letCatchUp()
             let marks = markFolders()
             let asked = load.write(.alone)
             let kind = asked ?? 0
-            let rotation = trail.rotation(for: kind)
+            let rotation = first ?? trail.rotation(for: kind)
             var turns = turns(from: rotation ?? 0)
             guard let progress = try passSyncs(of: asked, in: &turns, trail.gaps, patience), !progress.isImpossible
             else { return nil }
@@ -133,6 +150,8 @@ struct WriteFollower {
                 trail.bufferedKinds.insert(unfound.kind)
             }
             unfound = answered.holders.contains([]) ? (kind, progress.markers) : nil
+            latestLaggards = answered.syncedMembers > 1 ? Set(struck).subtracting(answered.synced.map(\.member)) : []
+            laggards.formUnion(latestLaggards)
             return answered
         }
         return nil

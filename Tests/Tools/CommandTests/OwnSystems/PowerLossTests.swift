@@ -137,8 +137,8 @@ struct PowerLossTests {
     }
 
     @Test(
-        "replicas must not confirm a write that came during their sync", .enabled(if: Tier.isAll),
-        arguments: ["sound", "eager"], ["", "-encoded"])
+        "replicas must not confirm a write that came during their sync, and recovery needs more than one disk",
+        .enabled(if: Tier.isAll), arguments: ["sound", "eager", "own"], ["", "-encoded"])
     func quorum(way: String, coding: String) async throws {
         let run = try await OwnSystem.run(
             OwnSystem.smallStore("quorum.py", way: way + coding, nodes: 3),

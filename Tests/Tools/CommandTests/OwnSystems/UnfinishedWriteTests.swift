@@ -65,6 +65,22 @@ struct UnfinishedWriteTests {
         #expect(run.result.status == (way == "sound" ? 0 : 4), "\(run.result.testDescription)")
     }
 
+    @Test(
+        "a loss meets a rare checkpoint, and a recovery that drops the log",
+        arguments: Tier.sample(1, of: ["rewriting", "folding"]))
+    func rareMoment(way: String) async throws {
+        let run = try await run(Self.store, way: way)
+        #expect(run.result.status == 4, "\(run.result.testDescription)")
+    }
+
+    @Test("a lock is staked that was released before", arguments: Tier.sample(1, of: ["power-off all", "kill 0"]))
+    func usedLock(fault: String) async throws {
+        let run = try await OwnSystem.run(
+            "\(Self.locks)\noptions: {way: freeing}\nnodes: 1\nstart: \(OwnSystem.python("one_log.py"))\n",
+            "--think 50ms --warm-up 0s --timeout 20s --lease 20s --fault 'served+200ms \(fault) for 10ms'")
+        #expect(run.result.status == 4, "\(run.result.testDescription)")
+    }
+
     @Test("a sync that is skipped soon after another is no pass", .enabled(if: Tier.isAll))
     func throttled() async throws {
         let run = try await run(Self.store, way: "throttled")

@@ -9,6 +9,9 @@
 - locking: a request syncs its keys first. If recovery finds no more, they take no write until the next start.
 - forgetful: recovery rebuilds the fencing counter from the locks that are held.
 - throttled: a batch gets no sync within 3 ms of the last one's start.
+- freeing: recovery frees each lock that was ever released.
+- folding: recovery empties the log before the copy that replaces it is synced.
+- rewriting: after every 300th row, the copy is overwritten in place, and then replaces the log.
 - checkpointing: after every tenth commit, the log's length is synced before the copy that replaces that part.
 """
 
@@ -25,6 +28,13 @@ log = os.open(os.environ["DATA"] + "/log", os.O_RDWR | os.O_CREAT | os.O_APPEND)
 length, copy = (os.open(f"{os.environ['DATA']}/{name}", os.O_RDWR | os.O_CREAT) for name in ("length", "copy"))
 logged = os.pread(copy, 64 << 20, 0) + os.pread(log, 64 << 20, int(os.pread(length, 20, 0) or 0))
 data = dict(json.loads(line) for line in logged.splitlines())
+if way == "freeing":
+    data.update(row for row in map(json.loads, logged.splitlines()) if row[1] is None)
+if way == "folding" and logged:
+    os.ftruncate(log, 0)
+    os.fdatasync(log)
+    os.pwrite(copy, logged, 0)
+    os.fdatasync(copy)
 stuck = set(data.pop("locked", None) or [])
 if stuck:
     os.write(log, b'["locked", null]\n')
@@ -56,8 +66,18 @@ def checkpoint():
     os.fdatasync(copy)
 
 
+def rewrite():
+    rows = os.pread(copy, 64 << 20, 0) + os.pread(log, 64 << 20, 0)
+    with open(os.environ["DATA"] + "/copy", "wb", buffering=0) as file:
+        file.write(rows)
+        os.fdatasync(file)
+    os.ftruncate(log, 0)
+    os.fdatasync(log)
+
+
 def commit():
     commits = 0
+    rows = 0
     synced_at = 0
     while True:
         batch = [waiting.get()]
@@ -71,6 +91,10 @@ def commit():
         for _, done in batch:
             done.set()
         commits += any(own for own, _ in batch)
+        rows += sum(len(own) for own, _ in batch)
+        if way == "rewriting" and rows >= 300:
+            rows = 0
+            rewrite()
         if way == "checkpointing" and commits == 10:
             commits = 0
             checkpoint()

@@ -3,6 +3,7 @@
 Each node syncs its writes in batches. $WAY is a list of these words:
 
 - encoded: the logs don't show the keys and values.
+- own: node 0 recovers only from its own log.
 - eager: with each batch, a node also confirms the first write of its next one.
 """
 
@@ -68,7 +69,8 @@ def lead():
     records = []
     for node, link in enumerate(links):
         answers = link.makefile()
-        records += [line.split() for line in iter(answers.readline, "\n")]
+        logged = [line.split() for line in iter(answers.readline, "\n")]
+        records += logged if node == 0 or "own" not in ways else []
         threading.Thread(target=collect, args=(node, answers), daemon=True).start()
     data = {key: value for _, key, value in sorted(records, key=lambda record: int(record[0]))}
     numbers = count(time.time_ns())
