@@ -37,17 +37,19 @@ struct SyncMomentsTests {
         #expect(moments.due == nil)
     }
 
-    @Test("a recovery has a moment only if it drops data")
+    @Test("a recovery has a moment each time that it drops data")
     func recovery() {
         var moments = SyncMoments()
         sync(Self.logs, &moments)
         moments.noteDeath(of: 0)
         sync(["table", "folder"] + Self.logs, &moments)
         #expect(moments.due == nil && !moments.isRecoveryDue)
-        let cutsUnaimed = moments.noteDrop()
-        #expect(!cutsUnaimed && moments.isRecoveryDue)
-        moments.aimAtRecovery()
-        let cuts = moments.noteDrop()
-        #expect(cuts && !moments.isRecoveryDue)
+        var cuts = [[moments.noteDrop(at: 0), moments.noteDrop(at: 0)]]
+        while moments.isRecoveryDue, cuts.count < 9 {
+            moments.aimAtRecovery()
+            moments.noteDeath(of: 0)
+            cuts.append([moments.noteDrop(at: 0), moments.noteDrop(at: 0)])
+        }
+        #expect(cuts == [[false, false], [true, false], [false, true]])
     }
 }

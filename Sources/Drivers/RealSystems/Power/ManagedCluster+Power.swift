@@ -51,8 +51,9 @@ extension ManagedCluster {
         let image = try latest.atDeath()
         if !image.kept.isEmpty { try image.truncateFiles(as: ledger) }
         if isTorn { try power.state.update { try image.tear(&$0.random) } }
+        if let ledger { power.gate.update { $0.noteSyncedFiles(of: member, in: ledger) } }
         try image.restore()
-        power.gate.update { $0.expectRecovery(of: member) }
+        if let ledger { power.gate.update { $0.expectRecovery(of: member, after: ledger) } }
         beginLedger(of: member)
     }
 

@@ -4,14 +4,14 @@ import Records
 /// Holds the syncs of all members before they begin, at once or from a chosen moment on.
 struct SyncGate: Sendable {
     /// The files that a recovery is watched for.
-    private static let mostFiles = 16
+    private static let mostFiles = 32
 
     var moments = SyncMoments()
     /// By member, the syncs that wait. Nil for a member whose syncs may begin.
     private(set) var calls: [Int: [HeldCall]] = [:]
-    /// By member and name, the file that was synced last.
-    private var latestPaths: [Int: [String: String]] = [:]
-    /// By member, those files before its recovery.
+    /// By member, the names of the files that it has ever synced. Its other files hold nothing that it needs.
+    private var syncedNames: [Int: Set<String>] = [:]
+    /// By member, the newest of those files before its recovery, unless that has dropped them.
     private var recovered: [Int: [SeenFile]] = [:]
 
     mutating func close(for members: some Sequence<Int>) {
@@ -22,9 +22,19 @@ struct SyncGate: Sendable {
     mutating func open(for member: Int) -> [HeldCall] { calls.removeValue(forKey: member) ?? [] }
 
     /// Call it when a member's folder is as a loss of power has left it.
-    mutating func expectRecovery(of member: Int) {
+    ///
+    /// - Parameter ledger: the member's until then.
+    mutating func expectRecovery(of member: Int, after ledger: SyncLedger) {
         moments.noteDeath(of: member)
-        recovered[member] = latestPaths[member, default: [:]].values.compactMap(SeenFile.init)
+        let name = { (file: SeenFile) in Self.name(of: file.path, in: ledger) }
+        let files = SeenFile.all(in: ledger.folder).filter { syncedNames[member]?.contains(name($0)) == true }
+        recovered[member] = Array(files.sorted { $0.stamp.time > $1.stamp.time }.prefix(Self.mostFiles))
+    }
+
+    /// Call it before a member's folder is replaced. A file may have been synced under another name.
+    mutating func noteSyncedFiles(of member: Int, in ledger: SyncLedger) {
+        let files = SeenFile.all(in: ledger.folder).filter(ledger.wasSynced)
+        syncedNames[member, default: []].formUnion(files.map { Self.name(of: $0.path, in: ledger) })
     }
 
     /// Returns whether a sync has to wait.
@@ -38,23 +48,26 @@ struct SyncGate: Sendable {
 
     private mutating func isDue(_ call: HeldCall, after ledger: SyncLedger) -> Bool {
         let member = call.member
-        if moments.isRecovering(member), recovered[member, default: []].contains(where: Self.hasLostData) {
-            recovered[member] = nil
-            if moments.noteDrop() { return true }
+        if moments.isRecovering(member), let files = recovered[member] {
+            let left = files.filter { !Self.hasLostData($0, ledger) }
+            recovered[member] = left
+            if left.count < files.count, moments.noteDrop(at: member) { return true }
         }
         guard call.facts.kind == CSECCOMP_FSYNC, let file = SeenFile(at: call.descriptorLink),
             let path = AtomicFile.linkTarget(call.descriptorLink), path.hasPrefix(ledger.folder + "/")
         else { return moments.note(SyncMoments.Label(name: ""), at: member) }
-        let name = FollowedWrite.File(String(path.dropFirst(ledger.folder.count)), of: member).name
-        if latestPaths[member]?[name] != nil || latestPaths[member]?.count ?? 0 < Self.mostFiles {
-            latestPaths[member, default: [:]][name] = path
-        }
-        return moments.note(SyncMoments.Label(name: name, isNew: ledger.isNew(file)), at: member)
+        let label = SyncMoments.Label(name: Self.name(of: path, in: ledger), isNew: ledger.isNew(file))
+        return moments.note(label, at: member)
     }
 
-    /// Less than a sector is a lock file, or the torn end of a log.
-    private static func hasLostData(_ earlier: SeenFile) -> Bool {
+    private static func name(of path: String, in ledger: SyncLedger) -> String {
+        FollowedWrite.File(String(path.dropFirst(ledger.folder.count)), of: 0).name
+    }
+
+    /// Less than a sector is a lock file, or the torn end of a log. A file may have been emptied and filled again.
+    private static func hasLostData(_ earlier: SeenFile, _ ledger: SyncLedger) -> Bool {
         let present = SeenFile(at: earlier.path).flatMap { $0.identity == earlier.identity ? $0.stamp.size : nil }
-        return earlier.stamp.size - (present ?? 0) > FolderImage.sectorBytes
+        let least = min(present ?? 0, ledger.truncations.leastSize(of: earlier) ?? .max)
+        return earlier.stamp.size - least > FolderImage.sectorBytes
     }
 }

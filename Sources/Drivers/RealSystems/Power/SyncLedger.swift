@@ -99,6 +99,8 @@ struct SyncLedger: Sendable {
         for file in files { take(file, ranges: nil, at: time) }
     }
 
+    func wasSynced(_ file: SeenFile) -> Bool { entries[file.identity]?.syncs ?? 0 > 0 }
+
     func isNew(_ file: SeenFile) -> Bool { entries[file.identity] == nil && file.identity.birth > wholeTime }
 
     private mutating func take(_ file: SeenFile, ranges: Set<Range<Int>>?, at time: Int) {

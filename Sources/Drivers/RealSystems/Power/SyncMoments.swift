@@ -25,12 +25,14 @@ struct SyncMoments: Sendable {
         var latestMoment: Moment?
         /// The syncs of its log that end its recovery. The moments of that don't come under the load.
         var recoverySyncs = 0
+        /// The syncs of its latest recovery before which data was dropped.
+        var drops = 0
 
         var log: Label? { labels.max { $0.value < $1.value }?.key }
     }
 
     private struct Aim: Sendable {
-        /// Nil for the first sync after a recovery has dropped data.
+        /// Nil for a sync before which a recovery has dropped data.
         let moment: Moment?
         /// The syncs after which the power goes in any case.
         var syncs: Int
@@ -42,14 +44,14 @@ struct SyncMoments: Sendable {
     private var tested: Set<Moment> = []
     /// How often a moment must have come. It rises once a wait has been in vain, since some work is done only once.
     private var fewestSightings = 1
-    private var hasSeenDrop = false
-    private var isDropTested = false
+    /// The most drops of any recovery, and how many of them have had a loss.
+    private var drops = (seen: 0, tested: 0)
     private var aim: Aim?
 
     var isAiming: Bool { aim != nil }
 
     /// Whether a recovery has dropped data, and no loss has come right then. Its replacement must be durable by then.
-    var isRecoveryDue: Bool { hasSeenDrop && !isDropTested }
+    var isRecoveryDue: Bool { drops.tested < drops.seen }
 
     /// The most frequent one that has had no loss.
     var due: Moment? {
@@ -73,7 +75,7 @@ struct SyncMoments: Sendable {
     }
 
     mutating func aimAtRecovery() {
-        isDropTested = true
+        drops.tested += 1
         aim = Aim(moment: nil, syncs: 10)
     }
 
@@ -85,14 +87,17 @@ struct SyncMoments: Sendable {
         members[member]?.latest = nil
         members[member]?.latestMoment = nil
         members[member]?.recoverySyncs = 4
+        members[member]?.drops = 0
     }
 
     func isRecovering(_ member: Int) -> Bool { members[member]?.recoverySyncs ?? 0 > 0 }
 
     /// Takes a sync of a recovery that has deleted or shortened a file, and returns whether the power should go before it.
-    mutating func noteDrop() -> Bool {
-        hasSeenDrop = true
-        guard let aim, aim.moment == nil else { return false }
+    mutating func noteDrop(at member: Int) -> Bool {
+        members[member]?.drops += 1
+        let count = members[member]?.drops ?? 0
+        drops.seen = max(drops.seen, count)
+        guard let aim, aim.moment == nil, count == drops.tested else { return false }
         self.aim = nil
         return true
     }

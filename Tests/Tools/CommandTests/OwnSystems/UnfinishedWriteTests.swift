@@ -67,7 +67,7 @@ struct UnfinishedWriteTests {
 
     @Test(
         "a loss meets a rare checkpoint, and a recovery that drops the log",
-        arguments: Tier.sample(1, of: ["rewriting", "folding"]))
+        arguments: Tier.sample(1, of: ["rewriting", "folding", "refolding"]))
     func rareMoment(way: String) async throws {
         let run = try await run(Self.store, way: way)
         #expect(run.result.status == 4, "\(run.result.testDescription)")

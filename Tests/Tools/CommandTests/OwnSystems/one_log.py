@@ -11,6 +11,7 @@
 - throttled: a batch gets no sync within 3 ms of the last one's start.
 - freeing: recovery frees each lock that was ever released.
 - folding: recovery empties the log before the copy that replaces it is synced.
+- refolding: recovery overwrites the copy in place, and then empties the log.
 - rewriting: after every 300th row, the copy is overwritten in place, and then replaces the log.
 - checkpointing: after every tenth commit, the log's length is synced before the copy that replaces that part.
 """
@@ -149,5 +150,7 @@ def handle(key, body, _):
     return answer
 
 
+if way == "refolding":
+    rewrite()
 threading.Thread(target=commit, daemon=True).start()
 serve((os.environ["HOST"], int(os.environ["PORT"])), handle)
