@@ -285,13 +285,21 @@ struct PowerLossTests {
         ) { $0.verdict.isCorrect }
     }
 
+    @Test("the loss of a paused node is no pass, unless further losses can follow")
+    func pausedAlone() async throws {
+        let run = try await OwnSystem.run(
+            OwnSystem.smallStore("durable.py", way: "fsync", nodes: 1),
+            "--clients 2 --think 5ms --warm-up 0s --duration 5s --requests 1000000 --timeout 20s --key-count 4 "
+                + "--fault '200ms pause 0; 200ms power-off 0 for 100ms'")
+        #expect(run.records.first?.verdict.reason?.contains("power") == true, "\(run.result.testDescription)")
+    }
+
     @Test(
         "a loss that could take nothing is no pass",
         arguments: Tier.sample(
             1,
             of: [
                 ("unused-dsync", "power-off 0"), ("reopen", "power-off all"), ("dsync", "power-off all"),
-                ("fsync", "pause 0; 200ms power-off 0"),
             ]))
     func untested(way: String, fault: String) async throws {
         let run = try await run(way, fault)
