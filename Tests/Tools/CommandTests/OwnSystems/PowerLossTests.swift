@@ -113,7 +113,9 @@ struct PowerLossTests {
         #expect(run.result.status == status, "\(run.result.testDescription)")
         let record = try #require(run.records.first)
         #expect(record.faults.count == 2)
-        #expect(status != 0 || run.result.output.contains("all nodes lost power"), "\(run.result.testDescription)")
+        // A violation ends the losses.
+        guard status == 0 else { return }
+        #expect(run.result.output.contains("all nodes lost power"), "\(run.result.testDescription)")
         #expect(record.laterFaults?.allSatisfy { $0.afterNanoseconds > record.windowNanoseconds } == true)
     }
 
