@@ -37,7 +37,7 @@ extension ManagedCluster {
         let trail = try follower.follow(writes, leavingBehind: laggard)
         power.state.update { $0.laggards.seen.formUnion(follower.laggards) }
         if let laggard, trail.cutGaps.isEmpty, trail.lateFile == nil {
-            power.state.update { $0.laggards.tested.formUnion(follower.latestLaggards.union([laggard])) }
+            power.state.update { $0.laggards.note(follower.laggardOutcome, of: laggard) }
             isAtOnce = stakes.role == .further
             return (files, isAtOnce)
         }

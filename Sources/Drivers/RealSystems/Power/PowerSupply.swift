@@ -38,8 +38,7 @@ final class PowerSupply: CallWatcher {
         /// Whether other trials make up for the moments that this one leaves out.
         var isSampled = false
         var plainLosses = 0
-        /// The members without whose sync a write was answered, and those that have lacked such a write in a loss.
-        var laggards: (seen: Set<Int>, tested: Set<Int>) = ([], [])
+        var laggards = Laggards()
         var random: SeededGenerator
     }
 
@@ -176,16 +175,17 @@ final class PowerSupply: CallWatcher {
         return state.plainLosses == 0 ? .plain : nil
     }
 
-    /// The member that should lack an answered write in the next loss. Recovery may trust any one disk too much.
+    /// The member that should lack an answered write in the next loss.
     var dueLaggard: Int? {
         let state = state.value
         guard state.evidence.losses > 0, state.evidence.gap == nil else { return nil }
-        return state.laggards.seen.subtracting(state.laggards.tested).min()
+        return state.laggards.due
     }
 
     private var lackOfLosses: String? {
         let state = state.value
-        guard closingLoss != nil, !state.isSampled else { return nil }
+        guard !state.isSampled else { return nil }
+        guard closingLoss != nil else { return state.laggards.gap }
         guard !state.evidence.isRepeated else {
             return "the further losses of power ended before all moments were tested"
         }

@@ -43,13 +43,18 @@ struct WriteFollower {
     /// The members without whose sync several others have had a single write answered: any such write, and the latest.
     var laggards: Set<Int> = []
     var latestLaggards: Set<Int> = []
+    var laggardOutcome = Laggards.Outcome.unanswered
 
     /// - Parameter laggard: a member that should lack the last write. The trail then stays empty.
     mutating func follow(_ writes: BlackoutWrites, leavingBehind laggard: Int?) throws -> WriteTrail {
         var trail = WriteTrail(writes, members: struck.count, after: power.state.value.evidence, seed: power.seed)
         guard cluster.members.with({ all in struck.contains { !all[$0].isPaused } }) else { return trail }
         do {
-            if let laggard { try leave(behind: laggard, &trail) } else { try follow(&trail) }
+            if let laggard {
+                laggardOutcome = try leave(behind: laggard, &trail)
+            } else {
+                try follow(&trail)
+            }
         } catch let late as LateSync {
             trail.lateFile = late.path
         } catch let cut as Cut {
@@ -82,13 +87,14 @@ struct WriteFollower {
     }
 
     /// It gives up after some writes, since the member may be a leader by now.
-    private mutating func leave(behind member: Int, _ trail: inout WriteTrail) throws {
-        guard let place = struck.firstIndex(of: member) else { return }
+    private mutating func leave(behind member: Int, _ trail: inout WriteTrail) throws -> Laggards.Outcome {
+        guard let place = struck.firstIndex(of: member) else { return .unanswered }
         // The first write shows how long an answer takes.
         for count in 0..<8 {
-            guard try followOne(in: &trail, from: (place + 1) % struck.count) != nil else { return }
-            if count > 0, latestLaggards.contains(member) { return }
+            guard try followOne(in: &trail, from: (place + 1) % struck.count) != nil else { return .unanswered }
+            if count > 0, latestLaggards.contains(member) { return .behind(latestLaggards) }
         }
+        return .needed
     }
 
     private mutating func pass(_ member: Int) throws {
