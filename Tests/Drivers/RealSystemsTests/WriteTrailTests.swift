@@ -242,7 +242,9 @@ struct WriteTrailTests {
         writes.hasWitnesses = true
         evidence.add(WriteTrail(writes, members: 1, after: evidence, seed: 0))
         #expect(evidence.needsLoss && evidence.gap?.hasPrefix("no read has met") == true)
-        evidence.isWitnessed = true
+        evidence.noteWitnesses(atRest: false)
+        #expect(evidence.needsLoss && evidence.gap?.contains("stayed busy") == true)
+        evidence.noteWitnesses(atRest: true)
         #expect(evidence.gap == nil)
     }
 

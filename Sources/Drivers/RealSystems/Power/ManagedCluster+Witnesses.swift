@@ -9,18 +9,22 @@ extension ManagedCluster {
         // The users of the last batch may still be thinking.
         wait(2 * step / 3)
         load.exposeWrites()
-        if !power.state.value.evidence.isWitnessed { wait(10 * step) { load.hasWitnesses } }
+        let isNeeded = !power.state.value.evidence.isWitnessed
+        if isNeeded { wait(10 * step) { load.hasWitnesses } }
         wait(delay)
-        awaitRest(for: 10 * step)
+        let longest = (isNeeded ? 30 : 10) * step
+        let haveWritesArrived = awaitRest(for: longest)
         guard load.hasWitnesses else { return }
         load.sendWitnesses()
         wait(delay / 2)
-        awaitRest(for: 10 * step)
-        power.state.update { $0.evidence.isWitnessed = true }
+        let haveWitnessesArrived = awaitRest(for: longest)
+        power.state.update { $0.evidence.noteWitnesses(atRest: haveWritesArrived && haveWitnessesArrived) }
     }
 
     /// Waits until no node, adapter or client has work left. On a busy machine, a request may be under way for long.
-    private func awaitRest(for nanoseconds: UInt64) {
+    ///
+    /// - Returns: false if the time has run out.
+    private func awaitRest(for nanoseconds: UInt64) -> Bool {
         let processes = [getpid()] + ProcessGroup.descendants(of: getpid())
         var quietLooks = 0
         wait(nanoseconds) {
@@ -29,5 +33,6 @@ extension ManagedCluster {
             quietLooks = running > 1 ? 0 : quietLooks + 1
             return quietLooks == 2
         }
+        return quietLooks == 2
     }
 }

@@ -34,7 +34,9 @@ struct SyncEvidence {
     private var areWritesRead = true
     /// Whether requests can be aimed at a write that isn't durable yet, and whether some have been.
     private var needsWitness = false
-    var isWitnessed = false
+    private(set) var isWitnessed = false
+    /// Whether such requests have gone out while some process never came to rest.
+    private var hasLackedRest = false
 
     /// Whether only a batch is left to test.
     var needsBatch: Bool { isComplete && untested.isEmpty && !areBatchesTested }
@@ -68,6 +70,11 @@ struct SyncEvidence {
         untested = trail.lastingDoubts.subtracting(tested)
         unsyncedKind = trail.unsyncedKind ?? unsyncedKind
         if !isCut, testCount == earlier { fruitlessLosses += 1 }
+    }
+
+    /// - Parameter atRest: whether all processes were idle before and after them. If not, they may have missed the writes.
+    mutating func noteWitnesses(atRest: Bool) {
+        if atRest { isWitnessed = true } else { hasLackedRest = true }
     }
 
     private var testCount: Int {
@@ -106,6 +113,8 @@ struct SyncEvidence {
         }
         if let first = untested.map(\.description).min() { return "\(first); to test whether that loses data" }
         guard areBatchesTested else { return "no write was lost so far; to test a batch of writes" }
-        return isWitnessed || !needsWitness ? nil : "no read has met an unsynced write; to test what it reveals"
+        guard needsWitness, !isWitnessed else { return nil }
+        guard hasLackedRest else { return "no read has met an unsynced write; to test what it reveals" }
+        return "a node or a client stayed busy while its syncs waited; to test what a read reveals then"
     }
 }
