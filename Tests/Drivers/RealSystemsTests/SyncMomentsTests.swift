@@ -12,29 +12,64 @@ struct SyncMomentsTests {
         names.firstIndex { moments.note(SyncMoments.Label(name: $0), at: 0) }
     }
 
-    @Test("a checkpoint gets a loss before each of its syncs, and after the next answers")
-    func checkpoint() {
-        let cycle = Self.logs + ["table", "folder"] + Self.logs
-        var moments = SyncMoments()
-        sync(Self.logs, &moments)
-        #expect(moments.due == nil)
-        sync(cycle, &moments)
+    private static let cycle = logs + logs + ["table", "folder"] + logs
+    private static let quiet = Array(repeating: "log", count: 2_000)
+
+    /// Cuts the power for as long as that is due, and returns the places. Each life of the member has the next syncs.
+    private func cut(_ moments: inout SyncMoments, lives: (_ number: Int) -> [String]) -> [Int?] {
         var places: [Int?] = []
-        while moments.due != nil, places.count < 9 {
-            moments.aimAtDueMoment()
-            places.append(sync(cycle, &moments))
+        while moments.isDue || moments.isRecoveryDue, places.count < 50 {
+            if moments.isDue { moments.aimUnderLoad() } else { moments.aimAtRecovery() }
             moments.noteDeath(of: 0)
+            places.append(sync(lives(places.count), &moments))
+            moments.giveUpAim()
         }
-        #expect(places.compactMap(\.self).sorted() == [9, 10, 11, 12])
+        return places
     }
 
-    @Test("work that is done only once costs one wait")
+    @Test("a checkpoint gets a loss before each of its syncs, and after the next answers")
+    func checkpoint() {
+        var moments = SyncMoments()
+        sync(Self.logs, &moments)
+        #expect(!moments.isDue)
+        sync(Self.cycle, &moments)
+        #expect(cut(&moments) { _ in Self.cycle } == [18, 19, 20, 21])
+        #expect(moments.gap == nil)
+    }
+
+    @Test("work of the load that doesn't come again is no pass")
     func once() {
         var moments = SyncMoments()
-        sync(Self.logs + ["table", "folder"] + Self.logs, &moments)
-        moments.aimAtDueMoment()
-        #expect(sync(Array(repeating: "log", count: 500), &moments) != nil)
-        #expect(moments.due == nil)
+        sync(Self.cycle, &moments)
+        #expect(cut(&moments) { _ in Self.quiet }.count == 7)
+        #expect(moments.gap?.contains("rare sync of folder") == true)
+    }
+
+    @Test("a loss before a sync doesn't stand for one after it")
+    func halfTested() {
+        var moments = SyncMoments()
+        sync(Self.cycle, &moments)
+        _ = cut(&moments) { $0 < 2 ? Self.cycle : Self.quiet }
+        #expect(moments.untestedFiles.map(\.name) == ["folder"])
+    }
+
+    @Test("work that follows only some restarts is met by further ones")
+    func afterRestart() {
+        var moments = SyncMoments()
+        sync(Self.cycle, &moments)
+        _ = cut(&moments) { $0 % 4 == 3 ? Self.cycle : Self.quiet }
+        #expect(moments.gap == nil)
+    }
+
+    @Test("the work of a start or of a fault costs one wait", arguments: [true, false])
+    func excused(isStart: Bool) {
+        var moments = SyncMoments()
+        if !isStart { sync(Self.logs + Self.logs, &moments) }
+        sync(Self.logs, &moments)
+        _ = moments.note(SyncMoments.Label(name: "epoch"), at: 0, isOfPlainLoad: isStart)
+        sync(Self.logs, &moments)
+        #expect(cut(&moments) { _ in Self.quiet }.count == 1)
+        #expect(moments.gap == nil)
     }
 
     @Test("a recovery has a moment each time that it drops data")
@@ -43,13 +78,25 @@ struct SyncMomentsTests {
         sync(Self.logs, &moments)
         moments.noteDeath(of: 0)
         sync(["table", "folder"] + Self.logs, &moments)
-        #expect(moments.due == nil && !moments.isRecoveryDue)
-        var cuts = [[moments.noteDrop(at: 0), moments.noteDrop(at: 0)]]
+        #expect(!moments.isDue && !moments.isRecoveryDue)
+        moments.noteDeath(of: 0)
+        var cuts = [[moments.noteDrop(of: "log", at: 0), moments.noteDrop(of: "table", at: 0)]]
         while moments.isRecoveryDue, cuts.count < 9 {
             moments.aimAtRecovery()
             moments.noteDeath(of: 0)
-            cuts.append([moments.noteDrop(at: 0), moments.noteDrop(at: 0)])
+            cuts.append([moments.noteDrop(of: "log", at: 0), moments.noteDrop(of: "table", at: 0)])
         }
         #expect(cuts == [[false, false], [true, false], [false, true]])
+        #expect(moments.gap == nil)
+    }
+
+    @Test("a drop that no later recovery repeats is no pass")
+    func missedDrop() {
+        var moments = SyncMoments()
+        sync(Self.logs, &moments)
+        moments.noteDeath(of: 0)
+        _ = moments.noteDrop(of: "log", at: 0)
+        #expect(cut(&moments) { _ in Self.quiet }.count == 6)
+        #expect(moments.gap?.contains("dropped data of log") == true)
     }
 }

@@ -17,9 +17,10 @@ extension ManagedCluster {
             if stakes.role.followsWindow { $0.evidence.isRepeated = true }
             if stakes.role == .plain { $0.plainLosses += 1 }
         }
-        if stakes.role.comesUnderLoad { return (try takeImagesAtGate(of: struck, power, as: stakes.role), true) }
         let isBlackout = members.with { all in all.indices.allSatisfy { struck.contains($0) || all[$0].groups.isEmpty }
         }
+        defer { power.gate.update { $0.isDisturbed = !isBlackout } }
+        if stakes.role.comesUnderLoad { return (try takeImagesAtGate(of: struck, power, as: stakes.role), true) }
         guard isBlackout, let load = stakes.load, var writes = load.holdUsers() else {
             let files = try takeImages(of: struck, power)
             try passSyncsOfLoad(of: struck, power)
@@ -52,15 +53,17 @@ extension ManagedCluster {
 
     /// Lets no further sync begin while the load goes on. Just before a sync, most is at risk.
     private func takeImagesAtGate(of struck: [Int], _ power: PowerSupply, as role: LossRole) throws -> [WritableFiles] {
-        if role == .aimed { power.gate.update { $0.moments.aimAtDueMoment() } }
-        wait(.seconds(20)) { !power.gate.value.moments.isAiming }
+        if role == .aimed { power.gate.update { $0.moments.aimUnderLoad() } }
+        let isNeeded = !power.gate.value.moments.untestedFiles.isEmpty
+        wait(.seconds(isNeeded ? 60 : 20)) { !power.gate.value.moments.isAiming }
         power.gate.update {
             $0.moments.giveUpAim()
             $0.close(for: struck)
         }
         wait(power.stepNanoseconds)
         let files = try takeImages(of: struck, power)
-        if role == .double, power.gate.value.moments.isRecoveryDue { power.gate.update { $0.moments.aimAtRecovery() } }
+        if role == .double { power.state.update { $0.awaitsSecondLoss.toggle() } }
+        if power.state.value.awaitsSecondLoss { power.gate.update { $0.moments.aimAtRecovery() } }
         return files
     }
 

@@ -38,6 +38,8 @@ final class PowerSupply: CallWatcher {
         /// Whether other trials make up for the moments that this one leaves out.
         var isSampled = false
         var plainLosses = 0
+        /// Whether the latest loss was the first of two in a row.
+        var awaitsSecondLoss = false
         var laggards = Laggards()
         var random: SeededGenerator
     }
@@ -70,6 +72,14 @@ final class PowerSupply: CallWatcher {
     }
 
     func expectLosses() { state.update { $0.comingLosses = plannedLosses } }
+
+    /// Takes a fault that is about to be applied.
+    func note(_ fault: Fault) {
+        switch fault {
+        case .restart, .resume, .heal, .client: break
+        default: if fault.powerLoss == nil { gate.update { $0.isDisturbed = true } }
+        }
+    }
 
     /// Why a member's ledger will miss syncs; nil if it won't.
     func blindness(at member: Int) -> String? {
@@ -170,7 +180,7 @@ final class PowerSupply: CallWatcher {
         guard state.evidence.losses > 0 else { return nil }
         if dueLaggard != nil { return .further }
         let moments = gate.value.moments
-        if moments.due != nil { return .aimed }
+        if moments.isDue { return .aimed }
         if moments.isRecoveryDue { return .double }
         return state.plainLosses == 0 ? .plain : nil
     }
@@ -185,13 +195,16 @@ final class PowerSupply: CallWatcher {
     private var lackOfLosses: String? {
         let state = state.value
         guard !state.isSampled else { return nil }
-        guard closingLoss != nil else { return state.laggards.gap }
+        guard closingLoss != nil else { return state.laggards.gap ?? gapOfMoments }
         guard !state.evidence.isRepeated else {
             return "the further losses of power ended before all moments were tested"
         }
         return "a pass needs further losses of power after the window, which take a steady load, all nodes up, "
             + "and neither --requests nor 'run:'"
     }
+
+    /// Only a loss of all members is followed by others that aim at moments.
+    private var gapOfMoments: String? { state.value.evidence.losses > 0 ? gate.value.moments.gap : nil }
 
     /// A blind spot that no further loss can remove.
     private var obstacle: String? {

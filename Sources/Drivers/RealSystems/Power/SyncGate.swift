@@ -7,6 +7,8 @@ struct SyncGate: Sendable {
     private static let mostFiles = 32
 
     var moments = SyncMoments()
+    /// Whether a fault has come since all members last lost power. Its work, such as an election, won't come again.
+    var isDisturbed = false
     /// By member, the syncs that wait. Nil for a member whose syncs may begin.
     private(set) var calls: [Int: [HeldCall]] = [:]
     /// By member, the names of the files that it has ever synced. Its other files hold nothing that it needs.
@@ -21,11 +23,15 @@ struct SyncGate: Sendable {
     /// Returns the syncs that have waited.
     mutating func open(for member: Int) -> [HeldCall] { calls.removeValue(forKey: member) ?? [] }
 
+    mutating func noteDeath(of member: Int) {
+        moments.noteDeath(of: member)
+        recovered[member] = nil
+    }
+
     /// Call it when a member's folder is as a loss of power has left it.
     ///
     /// - Parameter ledger: the member's until then.
     mutating func expectRecovery(of member: Int, after ledger: SyncLedger) {
-        moments.noteDeath(of: member)
         let name = { (file: SeenFile) in Self.name(of: file.path, in: ledger) }
         let files = SeenFile.all(in: ledger.folder).filter { syncedNames[member]?.contains(name($0)) == true }
         recovered[member] = Array(files.sorted { $0.stamp.time > $1.stamp.time }.prefix(Self.mostFiles))
@@ -49,15 +55,20 @@ struct SyncGate: Sendable {
     private mutating func isDue(_ call: HeldCall, after ledger: SyncLedger) -> Bool {
         let member = call.member
         if moments.isRecovering(member), let files = recovered[member] {
-            let left = files.filter { !Self.hasLostData($0, ledger) }
-            recovered[member] = left
-            if left.count < files.count, moments.noteDrop(at: member) { return true }
+            let lost = files.filter { Self.hasLostData($0, ledger) }.map(\.path)
+            recovered[member] = files.filter { !lost.contains($0.path) }
+            if let path = lost.first, moments.noteDrop(of: Self.name(of: path, in: ledger), at: member) { return true }
         }
+        // The ledger stops copying while the member's syncs are withheld.
+        let isOfPlainLoad = ledger.makesCopies && !isDisturbed
+        return moments.note(Self.label(of: call, after: ledger), at: member, isOfPlainLoad: isOfPlainLoad)
+    }
+
+    private static func label(of call: HeldCall, after ledger: SyncLedger) -> SyncMoments.Label {
         guard call.facts.kind == CSECCOMP_FSYNC, let file = SeenFile(at: call.descriptorLink),
             let path = AtomicFile.linkTarget(call.descriptorLink), path.hasPrefix(ledger.folder + "/")
-        else { return moments.note(SyncMoments.Label(name: ""), at: member) }
-        let label = SyncMoments.Label(name: Self.name(of: path, in: ledger), isNew: ledger.isNew(file))
-        return moments.note(label, at: member)
+        else { return SyncMoments.Label(name: "") }
+        return SyncMoments.Label(name: name(of: path, in: ledger), isNew: ledger.isNew(file))
     }
 
     private static func name(of path: String, in ledger: SyncLedger) -> String {

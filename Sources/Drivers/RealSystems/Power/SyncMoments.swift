@@ -1,133 +1,118 @@
-/// The moments under the load at which a member turns from one file to another, as in a checkpoint or at a log's end.
+import UserText
+
+/// The moments at which a member turns from one file to another, as in a checkpoint, or drops data in a recovery.
 ///
-/// The few writes before a loss of power seldom meet one, so each moment gets a loss of its own.
+/// The few writes before a loss of power seldom meet one, so each moment gets a loss of its own. Threads interleave by
+/// chance, so a turn may never come again. But a pass needs a loss before and after each file that the load has synced.
 struct SyncMoments: Sendable {
-    /// The file of a sync.
-    struct Label: Hashable, Sendable {
-        /// See ``FollowedWrite/File``.
-        let name: String
-        /// Whether the load has made the file, and this is its first sync.
-        var isNew = false
-    }
-
-    struct Moment: Hashable, Sendable {
-        let previous: Label
-        let next: Label
-        /// Whether it is one sync later, when the answers that have waited for `next` are out.
-        var isPast = false
-    }
-
-    private struct Member: Sendable {
-        var syncs = 0
-        var labels: [Label: Int] = [:]
-        var moments: [Moment: Int] = [:]
-        var latest: Label?
-        var latestMoment: Moment?
-        /// The syncs of its log that end its recovery. The moments of that don't come under the load.
-        var recoverySyncs = 0
-        /// The syncs of its latest recovery before which data was dropped.
-        var drops = 0
-
-        var log: Label? { labels.max { $0.value < $1.value }?.key }
-    }
+    typealias Label = SyncSeries.Label
+    typealias Moment = SyncSeries.Moment
 
     private struct Aim: Sendable {
-        /// Nil for a sync before which a recovery has dropped data.
-        let moment: Moment?
+        let beginsWithRecovery: Bool
         /// The syncs after which the power goes in any case.
         var syncs: Int
     }
 
-    private static let mostMoments = 1_000
+    /// Some work follows only every fourth restart, as a compaction of LevelDB does.
+    private static let mostVainRecoveries = 6
 
-    private var members: [Int: Member] = [:]
+    private var members: [Int: SyncSeries] = [:]
+    /// The files that the plain load has made a member sync.
+    private var filesOfLoad: Set<Label> = []
     private var tested: Set<Moment> = []
-    /// How often a moment must have come. It rises once a wait has been in vain, since some work is done only once.
-    private var fewestSightings = 1
-    /// The most drops of any recovery, and how many of them have had a loss.
-    private var drops = (seen: 0, tested: 0)
+    /// Those that a loss under the load has waited for in vain.
+    private var missed: Set<Moment> = []
+    /// For each drop of the recovery with the most, one of its files.
+    private var drops: [String] = []
+    private var testedDrops = 0
+    /// The latest recoveries that were aimed at and met nothing.
+    private var vainRecoveries = 0
     private var aim: Aim?
 
     var isAiming: Bool { aim != nil }
 
-    /// Whether a recovery has dropped data, and no loss has come right then. Its replacement must be durable by then.
-    var isRecoveryDue: Bool { drops.tested < drops.seen }
+    /// Whether a loss under the load may meet an untested moment.
+    var isDue: Bool { !dueCounts.isEmpty }
 
-    /// The most frequent one that has had no loss.
-    var due: Moment? {
-        let counts = members.values.flatMap { member in
-            let log = member.log
-            return member.moments.filter { moment, count in
-                count >= fewestSightings && !tested.contains(moment) && (moment.previous != log || moment.next != log)
-                    && (!moment.isPast || moment.next == log)
-            }
+    /// Whether a loss may meet something untested in a recovery, or in the work that follows one.
+    var isRecoveryDue: Bool { gap != nil && vainRecoveries < Self.mostVainRecoveries }
+
+    /// What a pass needs, and no loss has met so far.
+    var gap: String? {
+        if let name = untestedFiles.map(\.name).min() {
+            return "no loss of power met the rare sync of \(name.isEmpty ? "$DATA" : Printable.line(name)); "
+                + "let the nodes do that work more often, or raise --rate"
         }
-        return counts.max { $0.value < $1.value }?.key
+        return drops.dropFirst(testedDrops).first.map {
+            "a recovery dropped data of \(Printable.line($0)), and no later one did so again to lose power then"
+        }
     }
 
-    /// Waits for the due moment, up to three times its usual distance. Work that doesn't come by then has stopped.
-    mutating func aimAtDueMoment() {
-        guard let moment = due else { return }
-        tested.insert(moment)
-        let syncs = members.values.reduce(0) { $0 + $1.syncs }
-        let count = members.values.map { $0.moments[moment, default: 0] }.max() ?? 1
-        aim = Aim(moment: moment, syncs: 100 + 3 * syncs / count)
+    /// The files of the load that lack a loss before their sync, or one after it.
+    var untestedFiles: Set<Label> {
+        let exact = tested.filter { !$0.isPast }
+        let met = Set(exact.map(\.next)).intersection(exact.map(\.previous))
+        return filesOfLoad.subtracting(met).subtracting(members.values.compactMap(\.log))
     }
 
-    mutating func aimAtRecovery() {
-        drops.tested += 1
-        aim = Aim(moment: nil, syncs: 10)
+    /// How often each due moment has come. Once a wait has been in vain, a single sighting may well be chance.
+    private var dueCounts: [Int] {
+        let files = untestedFiles
+        let open = members.values.flatMap(\.turns).filter { !tested.contains($0.key) && !missed.contains($0.key) }
+        return open.filter { moment, count in
+            count > 1 || missed.isEmpty || files.contains(moment.previous) || files.contains(moment.next)
+        }.map(\.value)
     }
+
+    /// Waits for any untested moment, up to three times the usual distance of the rarest.
+    mutating func aimUnderLoad() {
+        guard let rarest = dueCounts.min() else { return }
+        let syncs = members.values.reduce(0) { $0 + $1.count }
+        aim = Aim(beginsWithRecovery: false, syncs: 100 + 3 * syncs / rarest)
+    }
+
+    mutating func aimAtRecovery() { aim = Aim(beginsWithRecovery: true, syncs: untestedFiles.isEmpty ? 10 : 300) }
 
     mutating func giveUpAim() {
-        if aim.take()?.moment != nil { fewestSightings = 2 }
+        guard let vain = aim.take() else { return }
+        if vain.beginsWithRecovery {
+            vainRecoveries += 1
+        } else {
+            missed.formUnion(members.values.flatMap(\.turns.keys))
+        }
     }
 
-    mutating func noteDeath(of member: Int) {
-        members[member]?.latest = nil
-        members[member]?.latestMoment = nil
-        members[member]?.recoverySyncs = 4
-        members[member]?.drops = 0
-    }
+    mutating func noteDeath(of member: Int) { members[member]?.noteDeath() }
 
-    func isRecovering(_ member: Int) -> Bool { members[member]?.recoverySyncs ?? 0 > 0 }
+    func isRecovering(_ member: Int) -> Bool { members[member]?.isRecovering == true }
 
     /// Takes a sync of a recovery that has deleted or shortened a file, and returns whether the power should go before it.
-    mutating func noteDrop(at member: Int) -> Bool {
+    mutating func noteDrop(of name: String, at member: Int) -> Bool {
         members[member]?.drops += 1
         let count = members[member]?.drops ?? 0
-        drops.seen = max(drops.seen, count)
-        guard let aim, aim.moment == nil, count == drops.tested else { return false }
-        self.aim = nil
+        if count > drops.count { drops.append(name) }
+        guard aim?.beginsWithRecovery == true, count == testedDrops + 1 else { return false }
+        testedDrops = count
+        vainRecoveries = 0
+        aim = nil
         return true
     }
 
     /// Takes a sync that is about to begin, and returns whether the power should go before it.
-    mutating func note(_ label: Label, at number: Int) -> Bool {
-        var member = members.removeValue(forKey: number) ?? Member()
-        defer { members[number] = member }
-        guard member.recoverySyncs == 0 else {
-            if label == member.log { member.recoverySyncs -= 1 }
-            return false
-        }
-        var past = member.latestMoment
-        past?.isPast = true
-        member.latestMoment = member.latest.map { Moment(previous: $0, next: label) }
-        member.latest = label
-        member.syncs += 1
-        let moments = [past, member.latestMoment].compactMap(\.self)
-        if member.moments.count < Self.mostMoments {
-            member.labels[label, default: 0] += 1
-            for moment in moments { member.moments[moment, default: 0] += 1 }
-        }
-        return meetsAim(at: moments)
-    }
-
-    private mutating func meetsAim(at moments: [Moment]) -> Bool {
-        guard let current = aim else { return false }
-        if let moment = current.moment, moments.contains(moment) {
+    ///
+    /// - Parameter isOfPlainLoad: false if a fault or chosen writes may have caused it.
+    mutating func note(_ label: Label, at member: Int, isOfPlainLoad: Bool = true) -> Bool {
+        let isRecovering = isRecovering(member)
+        let turns = members[member, default: SyncSeries()].note(label)
+        guard !isRecovering else { return false }
+        if isOfPlainLoad, members[member]?.hasStarted == true { filesOfLoad.insert(label) }
+        guard let syncsLeft = aim?.syncs else { return false }
+        if !tested.isSuperset(of: turns) {
+            tested.formUnion(turns)
+            vainRecoveries = 0
             aim = nil
-        } else if current.syncs == 0 {
+        } else if syncsLeft == 0 {
             giveUpAim()
         } else {
             aim?.syncs -= 1

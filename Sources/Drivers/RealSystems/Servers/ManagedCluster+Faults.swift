@@ -22,6 +22,7 @@ extension ManagedCluster {
             throw DeploymentError("node \(member) had ended by itself")
         }
         kill(member)
+        power?.gate.update { $0.noteDeath(of: member) }
         guard hosts == nil, witness(of: member)?.isOpen == true else { return }
         throw DeploymentError("the port of node \(member) stayed open, \(Self.strangeServer)")
     }
@@ -64,6 +65,7 @@ extension ManagedCluster {
             throw RuntimeError.unsupportedFault(fault: "\(fault)", reason: leak)
         }
         network?.note(fault)
+        power?.note(fault)
         switch fault {
         case .kill(let node): try crash(Int(node.rawValue))
         case .killAt(let node, _) where fault.powerLoss != nil:
