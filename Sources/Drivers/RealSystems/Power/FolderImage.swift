@@ -268,7 +268,11 @@ struct FolderImage: Sendable {
     }
 
     /// Lets the first of each file's changed sectors into the image, as if they had just reached the disk.
-    func tear(_ random: inout SeededGenerator) throws {
+    ///
+    /// - Returns: whether any file is torn.
+    @discardableResult
+    func tear(_ random: inout SeededGenerator) throws -> Bool {
+        var isTorn = false
         for (id, path) in copied.mapValues(\.path).sorted(by: { $0.value < $1.value }) where hasChanged(path) {
             var now = stat()
             guard lstat(folder + path, &now) == 0, FileID(now) == id, cfiles_birth(folder + path) == copied[id]?.birth
@@ -281,7 +285,9 @@ struct FolderImage: Sendable {
             let status = cfiles_copy_changes(
                 folder + path, copy + path, Self.sectorBytes, 1 + random.below(changed - 1))
             try require(status < 0 ? -1 : 0, path)
+            isTorn = true
         }
+        return isTorn
     }
 
     /// Puts the image in the folder's place. Folders keep their inodes, by which PostgreSQL finds its old shared memory.

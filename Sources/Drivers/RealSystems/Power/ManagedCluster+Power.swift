@@ -50,7 +50,12 @@ extension ManagedCluster {
         power.endLedger(of: member)
         let image = try latest.atDeath()
         if !image.kept.isEmpty { try image.truncateFiles(as: ledger) }
-        if isTorn { try power.state.update { try image.tear(&$0.random) } }
+        if isTorn {
+            try power.state.update {
+                let hasTorn = try image.tear(&$0.random)
+                $0.tears.note(isTorn: hasTorn)
+            }
+        }
         if let ledger { power.gate.update { $0.noteSyncedFiles(of: member, in: ledger) } }
         try image.restore()
         if let ledger { power.gate.update { $0.expectRecovery(of: member, after: ledger) } }

@@ -41,6 +41,7 @@ final class PowerSupply: CallWatcher {
         /// Whether the latest loss was the first of two in a row.
         var awaitsSecondLoss = false
         var laggards = Laggards()
+        var tears = Tears()
         var random: SeededGenerator
     }
 
@@ -182,6 +183,7 @@ final class PowerSupply: CallWatcher {
         let moments = gate.value.moments
         if moments.isDue { return .aimed }
         if moments.isRecoveryDue { return .double }
+        if state.tears.isDue { return .aimed }
         return state.plainLosses == 0 ? .plain : nil
     }
 
