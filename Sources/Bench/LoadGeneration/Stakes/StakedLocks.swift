@@ -29,8 +29,9 @@ final class StakedLocks: Stakes {
     /// Locks that a blackout has released. Recovery may take an old release for that of a later grant.
     private var usedLocks: [UInt16] = []
     private var takings = 0
-    /// Whether the first fault waits for a lock to be taken a second time.
+    /// Whether the coming fault waits for a lock to be taken a second time, and the latest such lock.
     private var isRetaking = false
+    private var retaken: StakedLock?
     private var comingFault: (number: Int, time: UInt64)?
     private var deadline: UInt64 = 0
     /// Whether the earlier locks have been tested since the latest fault, so that the servers should be up.
@@ -64,20 +65,17 @@ final class StakedLocks: Stakes {
         let isAgain = fault == latestFault
         latestFault = fault
         if let latest = all.last, isAgain ? latest.isWanted : !latest.isOver, now < latest.began + lease / 4 { return }
-        guard let slot = freeSlot else { return }
+        guard let lock = newLock(at: now) else { return }
         deadline = now + plan.pace.timeout(isServing ? Self.wait.first : Self.wait.later)
-        let lock = StakedLock(slot: slot, lease: lease, timeout: plan.timeoutNanoseconds, requests, at: now)
         all.append(lock)
         lock.take(at: now, until: deadline)
-        if all.count == 1, plan.isUsersOwn, !plan.losesPower { takeTwice(at: now) }
+        if plan.isUsersOwn, !plan.losesPower, !isRetaking, retaken?.isHeld != true { takeTwice(at: now) }
     }
 
     /// Stakes a lock that has been released before, as a blackout does.
     private func takeTwice(at now: UInt64, used: UInt16? = nil) {
         isRetaking = false
-        guard let slot = freeSlot else { return }
-        let lock = StakedLock(
-            slot: slot, lease: plan.workload.leaseNanoseconds, timeout: plan.timeoutNanoseconds, requests, at: now)
+        guard let lock = newLock(at: now) else { return }
         lock.usedLock = used
         lock.onGrant = { [unowned self, unowned lock] _ in
             guard used == nil else { return isRetaking = false }
@@ -85,6 +83,7 @@ final class StakedLocks: Stakes {
         }
         all.insert(lock, at: 0)
         isRetaking = true
+        retaken = lock
         lock.take(at: now, until: deadline)
     }
 
@@ -94,8 +93,7 @@ final class StakedLocks: Stakes {
         if let latest = unstruck.last, now < latest.began + lease / 8 { return }
         if unstruck.count > 1 { unstruck.removeFirst().withdraw {} }
         early.removeAll(where: \.isIdle)
-        guard early.count < Self.mostEarly, let slot = freeSlot else { return }
-        let lock = StakedLock(slot: slot, lease: lease, timeout: plan.timeoutNanoseconds, requests, at: now)
+        guard early.count < Self.mostEarly, let lock = newLock(at: now) else { return }
         early.append(lock)
         unstruck.append(lock)
         lock.take(at: now, until: now + plan.pace.timeout(Self.wait.later))
@@ -134,10 +132,8 @@ final class StakedLocks: Stakes {
     }
 
     private func take(by client: Int, then done: @escaping (BlackoutOutcome) -> Void) {
-        guard let slot = freeSlot else { return done(.impossible) }
         let now = MonotonicClock.now()
-        let lock = StakedLock(
-            slot: slot, lease: plan.workload.leaseNanoseconds, timeout: plan.timeoutNanoseconds, requests, at: now)
+        guard let lock = newLock(at: now) else { return done(.impossible) }
         lock.client = client
         takings += 1
         if takings % 3 == 0 { lock.usedLock = usedLocks.popLast() }
@@ -192,13 +188,18 @@ final class StakedLocks: Stakes {
 
     /// All servers know a lock from before the cut. Only a later one shows whether both sides grant locks.
     private func placeDuringCut(by client: Int, at now: UInt64) {
-        guard let slot = freeSlot else { return }
-        let lock = StakedLock(
-            slot: slot, lease: plan.workload.leaseNanoseconds, timeout: plan.timeoutNanoseconds, requests, at: now)
+        guard let lock = newLock(at: now) else { return }
         lock.client = client
         lock.firstRivals = rivals
         all.insert(lock, at: 0)
         lock.take(at: now, until: now + plan.pace.timeout(Self.wait.first))
+    }
+
+    /// Nil if no slot is free.
+    private func newLock(at now: UInt64) -> StakedLock? {
+        guard let slot = freeSlot else { return nil }
+        let lease = plan.workload.leaseNanoseconds
+        return StakedLock(slot: slot, lease: lease, timeout: plan.timeoutNanoseconds, requests, at: now)
     }
 
     private var freeSlot: Int? {

@@ -81,6 +81,15 @@ struct UnfinishedWriteTests {
         #expect(run.result.status == 4, "\(run.result.testDescription)")
     }
 
+    @Test("such a lock is staked again for a fault that comes after its lease", .enabled(if: Tier.isAll))
+    func usedLockOfLaterFault() async throws {
+        let run = try await OwnSystem.run(
+            "\(Self.locks)\noptions: {way: freeing}\nnodes: 1\nstart: \(OwnSystem.python("one_log.py"))\n",
+            "--think 50ms --warm-up 0s --lease 4s --duration 9s --fault '200ms pause 0 for 100ms' "
+                + "--fault '5s kill 0 for 10ms'")
+        #expect(run.result.status == 4, "\(run.result.testDescription)")
+    }
+
     @Test("a sync that is skipped soon after another is no pass", .enabled(if: Tier.isAll))
     func throttled() async throws {
         let run = try await run(Self.store, way: "throttled")
