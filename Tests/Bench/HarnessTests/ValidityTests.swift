@@ -156,8 +156,9 @@ struct ValidityTests {
 
     @Test("a trial with a planned fault is valid only if the system recovers")
     func planned() throws {
-        func afterFault(servedFor intervals: UInt64) throws -> Validity {
+        func afterFault(servedFor intervals: UInt64, isInterrupted: Bool = false) throws -> Validity {
             try judged { record in
+                record.isInterrupted = isInterrupted
                 record.plan.faults = [try TimedFault(parsing: "1s kill 0")]
                 record.timeline = Timeline(intervalNanoseconds: 100_000_000)
                 for interval in 0..<intervals {
@@ -173,6 +174,7 @@ struct ValidityTests {
         let note = "errors: the system didn't recover within the window; nothing was answered in the last 1000 ms"
         #expect(dead.notes.contains { $0.hasPrefix(note) })
         #expect(try afterFault(servedFor: 20).isValid)
+        #expect(try afterFault(servedFor: 10, isInterrupted: true).notes.contains { $0.contains("interrupted in an") })
     }
 
     @Test("too few samples or intervals add a note but leave a trial valid")

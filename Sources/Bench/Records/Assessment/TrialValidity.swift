@@ -137,6 +137,7 @@ enum TrialValidity {
 
     private static func words(forSilence silence: UInt64, of record: TrialRecord) -> String {
         let fact = "nothing was answered in the last \(silence / 1_000_000) ms"
+        if record.isInterrupted { return "the trial was interrupted in an outage; \(fact)" }
         // Only a probe ends an outage while no operation is answered.
         let outages = record.availability.flatMap { $0.outages ?? [] }
         if outages.contains(where: { $0.end == .served && $0.toNanoseconds > record.windowNanoseconds - silence }),
