@@ -81,7 +81,7 @@ struct Evidence {
         guard let held = load.heldAcross else { return nil }
         var first = record.faults.count
         for (place, loss) in block.furtherLosses.enumerated() {
-            guard block.plainLosses.contains(place) || !held.isDisjoint(with: first..<first + loss.count) else {
+            guard block.unstakedLosses.contains(place) || !held.isDisjoint(with: first..<first + loss.count) else {
                 return
                     "no lock was held across one of the further losses of power and asked for afterwards; try a longer --lease"
             }

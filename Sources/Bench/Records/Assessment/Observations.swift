@@ -16,7 +16,7 @@ package struct Observations: Sendable {
     /// For each loss of power after the window, its faults.
     package var furtherLosses: [[FaultRecord]] = []
     /// The positions of those that came under the load, and needed no stake.
-    package var plainLosses: Set<Int> = []
+    package var unstakedLosses: Set<Int> = []
     package var leaders: [LeaderSighting] = []
     package var history: HistoryObservation?
     /// A system without servers has neither of these two.
