@@ -103,7 +103,7 @@ package enum Assessment {
             let advice = "try fewer --clients or a longer --timeout"
             return record.validity.refuse(.errors, "\(TrialRecord.earlyFailures); \(advice)")
         }
-        let late = "service came back only after the window"
+        let late = TrialRecord.lateService
         guard record.plan.followsEvents else {
             let seconds = (record.windowNanoseconds + overtime) / 1_000_000_000 + 3
             return record.validity.refuse(.errors, "\(late); use --duration \(seconds)s to measure the outage")

@@ -21,6 +21,11 @@ extension TrialRecord {
     /// Whether ``endsWithoutService`` is the load's doing, and not a fault's.
     package var failsBeforeFaults: Bool { validity.gravest.contains { $0.contains(Self.earlyFailures) } }
 
+    static let lateService = "service came back only after the window"
+
+    /// Whether ``endsWithoutService`` only because the window was too short.
+    package var isServedLate: Bool { validity.notes.contains { $0.contains(Self.lateService) } }
+
     /// The reasons for which reports put the trial's figures in doubt. Exit codes and columns follow ``validity``.
     package var doubts: [Validity.Reason] {
         // A broken invariant ends a simulated trial, which is its result.

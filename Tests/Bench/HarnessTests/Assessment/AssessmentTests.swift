@@ -190,6 +190,7 @@ struct AssessmentTests {
         #expect(seen.assessed.verdict.isUnknown)
         seen.load?.servedInOvertime = ["get", "put"]
         #expect(seen.assessed.verdict.isCorrect && seen.assessed.validity.refusals == [.errors])
+        #expect(seen.assessed.isServedLate)
     }
 
     @Test(
