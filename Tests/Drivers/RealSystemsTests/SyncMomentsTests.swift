@@ -72,21 +72,20 @@ struct SyncMomentsTests {
         #expect(moments.gap == nil)
     }
 
-    @Test("a recovery has a moment each time that it drops data")
+    @Test("a recovery has a moment at each step that destroys data")
     func recovery() {
         var moments = SyncMoments()
         sync(Self.logs, &moments)
         moments.noteDeath(of: 0)
         sync(["table", "folder"] + Self.logs, &moments)
         #expect(!moments.isDue && !moments.isRecoveryDue)
-        moments.noteDeath(of: 0)
-        var cuts = [[moments.noteDrop(of: "log", at: 0), moments.noteDrop(of: "table", at: 0)]]
+        let steps = [RecoveryWatch.Step(name: "log"), RecoveryWatch.Step(name: "table", isRewrite: true)]
+        var cuts = [steps.firstIndex { moments.note([$0]) }]
         while moments.isRecoveryDue, cuts.count < 9 {
             moments.aimAtRecovery()
-            moments.noteDeath(of: 0)
-            cuts.append([moments.noteDrop(of: "log", at: 0), moments.noteDrop(of: "table", at: 0)])
+            cuts.append(steps.firstIndex { moments.note([$0]) })
         }
-        #expect(cuts == [[false, false], [true, false], [false, true]])
+        #expect(cuts == [nil, 0, 1])
         #expect(moments.gap == nil)
     }
 
@@ -95,8 +94,8 @@ struct SyncMomentsTests {
         var moments = SyncMoments()
         sync(Self.logs, &moments)
         moments.noteDeath(of: 0)
-        _ = moments.noteDrop(of: "log", at: 0)
+        _ = moments.note([RecoveryWatch.Step(name: "log")])
         #expect(cut(&moments) { _ in Self.quiet }.count == 6)
-        #expect(moments.gap?.contains("dropped data of log") == true)
+        #expect(moments.gap?.contains("one recovery changed log") == true)
     }
 }

@@ -1,6 +1,6 @@
 import UserText
 
-/// The moments at which a member turns from one file to another, as in a checkpoint, or drops data in a recovery.
+/// The moments at which a member turns from one file to another, as in a checkpoint, or destroys data in a recovery.
 ///
 /// The few writes before a loss of power seldom meet one, so each moment gets a loss of its own. Threads interleave by
 /// chance, so a turn may never come again. But a pass needs a loss before and after each file that the load has synced.
@@ -23,9 +23,7 @@ struct SyncMoments: Sendable {
     private var tested: Set<Moment> = []
     /// Those that a loss under the load has waited for in vain.
     private var missed: Set<Moment> = []
-    /// For each drop of the recovery with the most, one of its files.
-    private var drops: [String] = []
-    private var testedDrops = 0
+    private var steps: (open: Set<RecoveryWatch.Step>, tested: Set<RecoveryWatch.Step>) = ([], [])
     /// The latest recoveries that were aimed at and met nothing.
     private var vainRecoveries = 0
     private var aim: Aim?
@@ -36,7 +34,9 @@ struct SyncMoments: Sendable {
     var isDue: Bool { !dueCounts.isEmpty }
 
     /// Whether a loss may meet something untested in a recovery, or in the work that follows one.
-    var isRecoveryDue: Bool { gap != nil && vainRecoveries < Self.mostVainRecoveries }
+    var isRecoveryDue: Bool {
+        (!steps.open.isEmpty || !untestedFiles.isEmpty) && vainRecoveries < Self.mostVainRecoveries
+    }
 
     /// What a pass needs, and no loss has met so far.
     var gap: String? {
@@ -44,8 +44,10 @@ struct SyncMoments: Sendable {
             return "no loss of power met the rare sync of \(name.isEmpty ? "$DATA" : Printable.line(name)); "
                 + "let the nodes do that work more often, or raise --rate"
         }
-        return drops.dropFirst(testedDrops).first.map {
-            "a recovery dropped data of \(Printable.line($0)), and no later one did so again to lose power then"
+        // The load's own work may have met the end of a recovery by chance.
+        let needed = steps.open.filter { !$0.isRewrite || !filesOfLoad.contains(Label(name: $0.name)) }
+        return needed.map(\.name).min().map {
+            "one recovery changed \(Printable.line($0)), but none of those that were to lose power then"
         }
     }
 
@@ -87,13 +89,17 @@ struct SyncMoments: Sendable {
 
     func isRecovering(_ member: Int) -> Bool { members[member]?.isRecovering == true }
 
-    /// Takes a sync of a recovery that has deleted or shortened a file, and returns whether the power should go before it.
-    mutating func noteDrop(of name: String, at member: Int) -> Bool {
-        members[member]?.drops += 1
-        let count = members[member]?.drops ?? 0
-        if count > drops.count { drops.append(name) }
-        guard aim?.beginsWithRecovery == true, count == testedDrops + 1 else { return false }
-        testedDrops = count
+    func isLog(_ label: Label, at member: Int) -> Bool { members[member]?.log == label }
+
+    /// Takes the steps that a recovery has made before a sync, and returns whether the power should go now.
+    mutating func note(_ made: Set<RecoveryWatch.Step>) -> Bool {
+        let untested = made.subtracting(steps.tested)
+        guard aim?.beginsWithRecovery == true, !untested.isEmpty else {
+            steps.open.formUnion(untested)
+            return false
+        }
+        steps.open.subtract(untested)
+        steps.tested.formUnion(untested)
         vainRecoveries = 0
         aim = nil
         return true

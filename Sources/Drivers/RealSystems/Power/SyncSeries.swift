@@ -29,8 +29,6 @@ struct SyncSeries: Sendable {
     private var latest: Label?
     private var latestMoment: Moment?
     private var recoverySyncs = 0
-    /// The syncs of its latest recovery before which data was dropped.
-    var drops = 0
 
     var log: Label? { labels.max { $0.value < $1.value }?.key }
     var isRecovering: Bool { recoverySyncs > 0 }
@@ -50,7 +48,6 @@ struct SyncSeries: Sendable {
         latest = nil
         latestMoment = nil
         recoverySyncs = labels.isEmpty ? 0 : Self.syncsAfterRecovery
-        drops = 0
     }
 
     /// Takes a sync that is about to begin, and returns the turns that it is. A recovery has none.

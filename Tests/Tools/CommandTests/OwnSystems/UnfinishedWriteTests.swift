@@ -66,8 +66,8 @@ struct UnfinishedWriteTests {
     }
 
     @Test(
-        "a loss meets a rare checkpoint, and a recovery that drops the log",
-        arguments: Tier.sample(1, of: ["rewriting", "folding", "refolding"]))
+        "a loss meets a rare checkpoint, and a recovery that destroys data too early",
+        arguments: Tier.sample(1, of: ["rewriting", "folding", "refolding", "skipping"]))
     func rareMoment(way: String) async throws {
         let run = try await run(Self.store, way: way)
         #expect(run.result.status == 4, "\(run.result.testDescription)")

@@ -12,6 +12,7 @@
 - freeing: recovery frees each lock that was ever released.
 - folding: recovery empties the log before the copy that replaces it is synced.
 - refolding: recovery overwrites the copy in place, and then empties the log.
+- skipping: recovery syncs the log's length before the copy that replaces that part.
 - rewriting: after every 300th row, the copy is overwritten in place, and then replaces the log.
 - checkpointing: after every tenth commit, the log's length is synced before the copy that replaces that part.
 """
@@ -150,6 +151,8 @@ def handle(key, body, _):
     return answer
 
 
+if way == "skipping" and logged:
+    checkpoint()
 if way == "refolding":
     rewrite()
 threading.Thread(target=commit, daemon=True).start()
