@@ -79,7 +79,7 @@ struct SyncMomentsTests {
         moments.noteDeath(of: 0)
         sync(["table", "folder"] + Self.logs, &moments)
         #expect(!moments.isDue && !moments.isRecoveryDue)
-        let steps = [RecoveryWatch.Step(name: "log"), RecoveryWatch.Step(name: "table", isRewrite: true)]
+        let steps = [RecoveryWatch.Step(name: "log", kind: .drop), RecoveryWatch.Step(name: "table", kind: .rewrite)]
         var cuts = [steps.firstIndex { moments.note([$0]) }]
         while moments.isRecoveryDue, cuts.count < 9 {
             moments.aimAtRecovery()
@@ -89,13 +89,15 @@ struct SyncMomentsTests {
         #expect(moments.gap == nil)
     }
 
-    @Test("a drop that no later recovery repeats is no pass")
-    func missedDrop() {
+    @Test(
+        "a step that no later recovery repeats is no pass, unless it has cut off the log's end",
+        arguments: [RecoveryWatch.Step.Kind.drop, .trim], ["log", "table"])
+    func missedStep(kind: RecoveryWatch.Step.Kind, name: String) {
         var moments = SyncMoments()
         sync(Self.logs, &moments)
         moments.noteDeath(of: 0)
-        _ = moments.note([RecoveryWatch.Step(name: "log")])
+        _ = moments.note([RecoveryWatch.Step(name: name, kind: kind)])
         #expect(cut(&moments) { _ in Self.quiet }.count == 6)
-        #expect(moments.gap?.contains("one recovery changed log") == true)
+        #expect((moments.gap?.contains("recovery changes \(name)") == true) == (kind == .drop || name == "table"))
     }
 }

@@ -1,10 +1,18 @@
 /// Finds the steps at which one recovery destroys data that was durable. What replaces that must be durable by then.
 struct RecoveryWatch: Sendable {
     struct Step: Hashable, Sendable {
+        enum Kind {
+            /// The file was deleted, replaced or emptied.
+            case drop
+            /// It has lost only its end.
+            case trim
+            /// It was changed in place, and synced.
+            case rewrite
+        }
+
         /// See ``FollowedWrite/File``.
         let name: String
-        /// Whether the file was changed in place and synced. If not, it was deleted or shortened.
-        var isRewrite = false
+        let kind: Kind
     }
 
     /// Each sync of new data looks at all of them.
@@ -27,20 +35,23 @@ struct RecoveryWatch: Sendable {
         let known = files.first { $0.file.identity == synced?.identity }
         // A recovery may sync all files as they are, which changes nothing.
         if let known, known.file.stamp == synced?.stamp { return [] }
-        let lost = files.filter { Self.hasLostData($0.file, truncations) }
-        let paths = Set(lost.map(\.file.path))
-        files.removeAll { paths.contains($0.file.path) }
-        var steps = Set(lost.map { Step(name: $0.name) })
+        var steps: Set<Step> = []
+        files.removeAll { file, name in
+            guard let kind = Self.loss(of: file, truncations) else { return false }
+            steps.insert(Step(name: name, kind: kind))
+            return true
+        }
         if let rewrite { steps.insert(rewrite) }
-        rewrite = known.map { Step(name: $0.name, isRewrite: true) }
+        rewrite = known.map { Step(name: $0.name, kind: .rewrite) }
         return steps
     }
 
     /// Less than a sector is a lock file, or the torn end of a log. A file may have been emptied and filled again.
-    private static func hasLostData(_ earlier: SeenFile, _ truncations: Truncations) -> Bool {
-        guard earlier.stamp.size > FolderImage.sectorBytes else { return false }
+    private static func loss(of earlier: SeenFile, _ truncations: Truncations) -> Step.Kind? {
+        guard earlier.stamp.size > FolderImage.sectorBytes else { return nil }
         let present = SeenFile(at: earlier.path).flatMap { $0.identity == earlier.identity ? $0.stamp.size : nil }
         let least = min(present ?? 0, truncations.leastSize(of: earlier) ?? .max)
-        return earlier.stamp.size - least > FolderImage.sectorBytes
+        guard earlier.stamp.size - least > FolderImage.sectorBytes else { return nil }
+        return least == 0 ? .drop : .trim
     }
 }

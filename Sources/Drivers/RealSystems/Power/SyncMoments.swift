@@ -44,10 +44,18 @@ struct SyncMoments: Sendable {
             return "no loss of power met the rare sync of \(name.isEmpty ? "$DATA" : Printable.line(name)); "
                 + "let the nodes do that work more often, or raise --rate"
         }
-        // The load's own work may have met the end of a recovery by chance.
-        let needed = steps.open.filter { !$0.isRewrite || !filesOfLoad.contains(Label(name: $0.name)) }
-        return needed.map(\.name).min().map {
-            "one recovery changed \(Printable.line($0)), but none of those that were to lose power then"
+        return steps.open.filter(isNeeded).map(\.name).min().map {
+            "no loss of power met the rare step in which a recovery changes \(Printable.line($0)); another run may"
+        }
+    }
+
+    private func isNeeded(_ step: RecoveryWatch.Step) -> Bool {
+        switch step.kind {
+        case .drop: true
+        // A log loses its end only by chance, after a torn write or beside a leader that lacks it.
+        case .trim: !members.values.contains { $0.log?.name == step.name }
+        // The load's own work may have met the end of a recovery.
+        case .rewrite: !filesOfLoad.contains(Label(name: step.name))
         }
     }
 
