@@ -55,6 +55,14 @@ struct LiveTests {
         #expect(failing.contains("1,234 errors") && failing.contains("after 'kill 0'") == (width > 40), "\(failing)")
     }
 
+    @Test("the further losses of power have no estimate of their time")
+    func furtherLosses() throws {
+        var late = try moment { $0.progress?.stage = .judging }
+        late.trial.faults = [try TimedFault(parsing: "1s power-off 0")]
+        let line = LiveText.line(of: late, width: 140)
+        #expect(line.contains("testing recovery") && !line.contains("left"), "\(line)")
+    }
+
     @Test("live progress is served in Prometheus's text format, only for GET /metrics")
     func metrics() throws {
         var page = MetricsPage(moment: try moment { $0.trial.variant = #"a"b\c"# }, trialsEnded: 2)

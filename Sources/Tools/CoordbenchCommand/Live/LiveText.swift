@@ -28,6 +28,8 @@ enum LiveText {
     /// Formats a running trial in at most `width` columns.
     static func line(of moment: LiveMoment, width: Int) -> String {
         let window = moment.trial.windowNanoseconds
+        // Further losses of power follow the window, and their number isn't known.
+        let isOpenEnded = moment.progress?.stage == .judging && moment.trial.losesPower
         var parts: [Part] = []
         if let progress = moment.progress {
             if progress.stage == .measuring, progress.elapsedNanoseconds > window {
@@ -37,17 +39,15 @@ enum LiveText {
                 parts.append(
                     Part(text: "\(seconds(progress.elapsedNanoseconds))/\(seconds(window)) s", rank: 4))
             } else {
-                parts.append(
-                    Part(
-                        text: "\(progress.stage.rawValue), \(moment.elapsedNanoseconds / 1_000_000_000) s so far",
-                        rank: 2))
+                let stage = isOpenEnded ? "testing recovery" : progress.stage.rawValue
+                parts.append(Part(text: "\(stage), \(moment.elapsedNanoseconds / 1_000_000_000) s so far", rank: 2))
             }
             parts += figures(progress)
         } else {
             parts.append(Part(text: "\(seconds(moment.elapsedNanoseconds)) s", rank: 3))
         }
         if moment.rivals > 0 { parts.append(Part(text: "in turns with \(moment.rivals) more", rank: 2)) }
-        if let left = moment.leftNanoseconds, left > 0 || !moment.isOverdue {
+        if let left = moment.leftNanoseconds, !isOpenEnded, left > 0 || !moment.isOverdue {
             let time = Quantity.describe(nanoseconds: rounded(left))
             parts.append(Part(text: "\(moment.isOverdue ? "at least " : "")\(time) left", rank: 1))
         }
