@@ -156,10 +156,11 @@ extension ManagedCluster {
             if let mixed { $0.mixedFile = Printable.line(mixed.replacing(withholding.folder, with: "$DATA")) }
         }
         // A server with a log in its folder uses shared memory only between its processes.
+        let hasLog = usesFolder || state.hasMetWrites || open.hasFile(in: withholding.folder)
         let outside = (changed + open.mapped + withholding.outsideFiles.sorted()).filter { path in
             !path.hasPrefix(withholding.folder + "/") && path != withholding.folder + ".log"
                 && !WritableFiles.isKernels(path)
-                && !(WritableFiles.isSharedMemory(path) && (usesFolder || open.hasFile(in: withholding.folder)))
+                && !(WritableFiles.isSharedMemory(path) && hasLog)
         }
         guard let first = outside.first else { return }
         throw DeploymentError(
