@@ -198,7 +198,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
             let patience = Patience(nanoseconds: .seconds(5) + 3 * startNanoseconds) { [request] in request.isCancelled
             }
             while cluster.layout.members.contains(where: cluster.isClosed), !patience.isOver { Pause.milliseconds(50) }
-            closedMember = cluster.layout.members.first(where: cluster.isClosed)
+            if !request.isCancelled { closedMember = cluster.layout.members.first(where: cluster.isClosed) }
         }
         servers.redirectClients(control)
     }
