@@ -55,7 +55,7 @@ struct SyncMoments: Sendable {
         // A log loses its end only by chance, after a torn write or beside a leader that lacks it.
         case .trim: !members.values.contains { $0.log?.name == step.name }
         // The load's own work may have met the end of a recovery.
-        case .rewrite: !filesOfLoad.contains(Label(name: step.name))
+        case .rewrite: !filesOfLoad.contains { $0.name == step.name }
         }
     }
 
