@@ -45,6 +45,20 @@ struct SyncMomentsTests {
         #expect(moments.gap?.contains("rare sync of folder") == true)
     }
 
+    @Test("each kind of file that is removed gets a loss, although all syncs look alike")
+    func removal() {
+        var moments = SyncMoments()
+        let log = SyncMoments.Label(name: "log")
+        sync(Self.logs + Self.logs, &moments)
+        _ = moments.note(log, at: 0, afterRemoving: ["segment", "table"])
+        moments.aimUnderLoad()
+        let atSegment = moments.note(log, at: 0, afterRemoving: ["segment"])
+        #expect(moments.gap?.contains("rare removal of table") == true)
+        moments.aimUnderLoad()
+        let cuts = ["segment", "table"].map { moments.note(log, at: 0, afterRemoving: [$0]) }
+        #expect(atSegment && cuts == [false, true] && moments.gap == nil)
+    }
+
     @Test("a loss before a sync doesn't stand for one after it")
     func halfTested() {
         var moments = SyncMoments()

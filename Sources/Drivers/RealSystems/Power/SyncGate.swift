@@ -11,6 +11,7 @@ struct SyncGate: Sendable {
     /// By member, the names of the files that it has ever synced. Its other files hold nothing that it needs.
     private var syncedNames: [Int: Set<String>] = [:]
     private var recoveries: [Int: RecoveryWatch] = [:]
+    private var removals: [Int: RemovalWatch] = [:]
 
     mutating func close(for members: some Sequence<Int>) {
         for member in members { calls[member] = calls[member] ?? [] }
@@ -22,14 +23,20 @@ struct SyncGate: Sendable {
     mutating func noteDeath(of member: Int) {
         moments.noteDeath(of: member)
         recoveries[member] = nil
+        removals[member] = nil
     }
 
     /// Call it when a member's folder is as a loss of power has left it.
     ///
     /// - Parameter ledger: the member's until then.
     mutating func expectRecovery(of member: Int, after ledger: SyncLedger) {
-        let files = SeenFile.all(in: ledger.folder).map { (file: $0, name: Self.name(of: $0.path, in: ledger)) }
-        recoveries[member] = RecoveryWatch(of: files.filter { syncedNames[member]?.contains($0.name) == true })
+        recoveries[member] = RecoveryWatch(of: Self.files(in: ledger, named: syncedNames[member] ?? []))
+    }
+
+    /// The files that were synced, or have one of these names.
+    private static func files(in ledger: SyncLedger, named names: Set<String>) -> [(file: SeenFile, name: String)] {
+        let all = SeenFile.all(in: ledger.folder).map { (file: $0, name: name(of: $0.path, in: ledger)) }
+        return all.filter { names.contains($0.name) || ledger.wasSynced($0.file) }
     }
 
     /// Call it before a member's folder is replaced. A file may have been synced under another name.
@@ -50,21 +57,28 @@ struct SyncGate: Sendable {
     private mutating func isDue(_ call: HeldCall, after ledger: SyncLedger) -> Bool {
         let member = call.member
         let label = Self.label(of: call, after: ledger)
+        let isLog = moments.isLog(label, at: member)
+        var removed: Set<String> = []
         if moments.isRecovering(member) {
-            let file = label.name.isEmpty || moments.isLog(label, at: member) ? nil : SeenFile(at: call.descriptorLink)
+            let file = label.name.isEmpty || isLog ? nil : SeenFile(at: call.descriptorLink)
             let steps = recoveries[member]?.steps(beforeSyncOf: file, ledger.truncations) ?? []
             if moments.note(steps) { return true }
+        } else {
+            let names = syncedNames[member] ?? []
+            removed = removals[member, default: RemovalWatch()].removals(beforeSyncOfLog: isLog) {
+                Self.files(in: ledger, named: names)
+            }
         }
         // The ledger stops copying while the member's syncs are withheld.
         let isOfPlainLoad = ledger.makesCopies && !isDisturbed
-        return moments.note(label, at: member, isOfPlainLoad: isOfPlainLoad)
+        return moments.note(label, at: member, afterRemoving: removed, isOfPlainLoad: isOfPlainLoad)
     }
 
     private static func label(of call: HeldCall, after ledger: SyncLedger) -> SyncMoments.Label {
         guard call.facts.kind == CSECCOMP_FSYNC, let file = SeenFile(at: call.descriptorLink),
             let path = AtomicFile.linkTarget(call.descriptorLink), path.hasPrefix(ledger.folder + "/")
         else { return SyncMoments.Label(name: "") }
-        return SyncMoments.Label(name: name(of: path, in: ledger), isNew: ledger.isNew(file))
+        return SyncMoments.Label(name: name(of: path, in: ledger), state: ledger.isNew(file) ? .new : .old)
     }
 
     private static func name(of path: String, in ledger: SyncLedger) -> String {

@@ -18,7 +18,7 @@ struct SyncMoments: Sendable {
     private static let mostVainRecoveries = 6
 
     private var members: [Int: SyncSeries] = [:]
-    /// The files that the plain load has made a member sync.
+    /// The files that the plain load has made a member sync or remove.
     private var filesOfLoad: Set<Label> = []
     private var tested: Set<Moment> = []
     /// Those that a loss under the load has waited for in vain.
@@ -40,9 +40,10 @@ struct SyncMoments: Sendable {
 
     /// What a pass needs, and no loss has met so far.
     var gap: String? {
-        if let name = untestedFiles.map(\.name).min() {
-            return "no loss of power met the rare sync of \(name.isEmpty ? "$DATA" : Printable.line(name)); "
-                + "let the nodes do that work more often, or raise --rate"
+        if let file = untestedFiles.min(by: { $0.name < $1.name }) {
+            let name = file.name.isEmpty ? "$DATA" : Printable.line(file.name)
+            return "no loss of power met the rare \(file.state == .removed ? "removal" : "sync") of \(name); "
+                + "let the nodes do that work more often"
         }
         return steps.open.filter(isNeeded).map(\.name).min().map {
             "no loss of power met the rare step in which a recovery changes \(Printable.line($0)); another run may"
@@ -116,11 +117,14 @@ struct SyncMoments: Sendable {
     /// Takes a sync that is about to begin, and returns whether the power should go before it.
     ///
     /// - Parameter isOfPlainLoad: false if a fault or chosen writes may have caused it.
-    mutating func note(_ label: Label, at member: Int, isOfPlainLoad: Bool = true) -> Bool {
+    mutating func note(_ label: Label, at member: Int, afterRemoving names: Set<String> = [], isOfPlainLoad: Bool = true)
+        -> Bool
+    {
         let isRecovering = isRecovering(member)
-        let turns = members[member, default: SyncSeries()].note(label)
+        let removed = names.map { Label(name: $0, state: .removed) }
+        let turns = members[member, default: SyncSeries()].note(label, after: removed)
         guard !isRecovering else { return false }
-        if isOfPlainLoad, members[member]?.hasStarted == true { filesOfLoad.insert(label) }
+        if isOfPlainLoad, members[member]?.hasStarted == true { filesOfLoad.formUnion(removed + [label]) }
         guard let syncsLeft = aim?.syncs else { return false }
         if !tested.isSuperset(of: turns) {
             tested.formUnion(turns)

@@ -1,14 +1,20 @@
 /// The syncs of one member, counted by their files and by the turns from one file to the next.
 struct SyncSeries: Sendable {
-    /// The file of a sync.
+    /// The file of a sync, or one that was removed before a sync.
     struct Label: Hashable, Sendable {
+        enum State {
+            case old
+            /// The load has made the file, and this is its first sync.
+            case new
+            case removed
+        }
+
         /// See ``FollowedWrite/File``. It is empty for the folder, and for any other sync.
         let name: String
-        /// Whether the load has made the file, and this is its first sync.
-        var isNew = false
+        var state = State.old
     }
 
-    /// The time just before a sync.
+    /// The time just before a sync. For a removal, both labels are that file's.
     struct Moment: Hashable, Sendable {
         let previous: Label
         let next: Label
@@ -51,7 +57,9 @@ struct SyncSeries: Sendable {
     }
 
     /// Takes a sync that is about to begin, and returns the turns that it is. A recovery has none.
-    mutating func note(_ label: Label) -> [Moment] {
+    ///
+    /// - Parameter removed: the files that have gone since the last one.
+    mutating func note(_ label: Label, after removed: [Label]) -> [Moment] {
         guard !isRecovering else {
             if label == log { recoverySyncs -= 1 }
             return []
@@ -61,7 +69,7 @@ struct SyncSeries: Sendable {
         latestMoment = latest.map { Moment(previous: $0, next: label) }
         latest = label
         count += 1
-        let present = [past, latestMoment].compactMap(\.self)
+        let present = [past, latestMoment].compactMap(\.self) + removed.map { Moment(previous: $0, next: $0) }
         if moments.count < Self.mostMoments {
             labels[label, default: 0] += 1
             for moment in present { moments[moment, default: 0] += 1 }
