@@ -103,6 +103,25 @@ struct SyncMomentsTests {
         #expect(moments.gap == nil)
     }
 
+    @Test("a step that follows only a loss within a checkpoint gets such a loss again", arguments: 18...21)
+    func replay(place: Int) {
+        var moments = SyncMoments()
+        let step = RecoveryWatch.Step(name: "table", kind: .drop)
+        sync(Self.cycle, &moments)
+        var losses = 0
+        while moments.isDue || moments.isRecoveryDue, losses < 50 {
+            let isDouble = !moments.isDue
+            if isDouble { moments.aimAtCauseOfStep() } else { moments.aimUnderLoad() }
+            moments.noteDeath(of: 0)
+            let cut = sync(Self.cycle, &moments)
+            if isDouble { moments.aimAtRecovery() }
+            if cut == place { _ = moments.note([step]) }
+            moments.giveUpAim()
+            losses += 1
+        }
+        #expect(losses == 5 && moments.gap == nil)
+    }
+
     @Test(
         "a step that no later recovery repeats is no pass, unless it has cut off the log's end",
         arguments: [RecoveryWatch.Step.Kind.drop, .trim], ["log", "table"])

@@ -54,6 +54,7 @@ extension ManagedCluster {
     /// Lets no further sync begin while the load goes on. Just before a sync, most is at risk.
     private func takeImagesAtGate(of struck: [Int], _ power: PowerSupply, as role: LossRole) throws -> [WritableFiles] {
         if role == .aimed { power.gate.update { $0.moments.aimUnderLoad() } }
+        if role == .double, !power.state.value.awaitsSecondLoss { power.gate.update { $0.moments.aimAtCauseOfStep() } }
         let isNeeded = !power.gate.value.moments.untestedFiles.isEmpty
         wait(.seconds(isNeeded ? 60 : 20)) { !power.gate.value.moments.isAiming }
         power.gate.update {

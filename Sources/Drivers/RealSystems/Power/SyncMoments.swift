@@ -9,13 +9,17 @@ struct SyncMoments: Sendable {
     typealias Moment = SyncSeries.Moment
 
     private struct Aim: Sendable {
-        let beginsWithRecovery: Bool
+        enum Purpose { case load, replay, recovery }
+
+        let purpose: Purpose
+        /// The moments that end it although they have had a loss. Any untested one does so too.
+        var targets: Set<Moment> = []
         /// The syncs after which the power goes in any case.
         var syncs: Int
     }
 
     /// Some work follows only every fourth restart, as a compaction of LevelDB does.
-    private static let mostVainRecoveries = 6
+    private static let fewestRecoveries = 6
 
     private var members: [Int: SyncSeries] = [:]
     /// The files that the plain load has made a member sync or remove.
@@ -23,7 +27,11 @@ struct SyncMoments: Sendable {
     private var tested: Set<Moment> = []
     /// Those that a loss under the load has waited for in vain.
     private var missed: Set<Moment> = []
-    private var steps: (open: Set<RecoveryWatch.Step>, tested: Set<RecoveryWatch.Step>) = ([], [])
+    /// The turns of each loss that has met an untested one.
+    private var hits: [Set<Moment>] = []
+    /// The untested steps, each with the number of hits before it was first seen.
+    private var openSteps: [RecoveryWatch.Step: Int] = [:]
+    private var testedSteps: Set<RecoveryWatch.Step> = []
     /// The latest recoveries that were aimed at and met nothing.
     private var vainRecoveries = 0
     private var aim: Aim?
@@ -35,7 +43,8 @@ struct SyncMoments: Sendable {
 
     /// Whether a loss may meet something untested in a recovery, or in the work that follows one.
     var isRecoveryDue: Bool {
-        (!steps.open.isEmpty || !untestedFiles.isEmpty) && vainRecoveries < Self.mostVainRecoveries
+        let tries = max(Self.fewestRecoveries, openSteps.keys.contains(where: isNeeded) ? 2 + hits.count : 0)
+        return (!openSteps.isEmpty || !untestedFiles.isEmpty) && vainRecoveries < tries
     }
 
     /// What a pass needs, and no loss has met so far.
@@ -45,7 +54,7 @@ struct SyncMoments: Sendable {
             return "no loss of power met the rare \(file.state == .removed ? "removal" : "sync") of \(name); "
                 + "let the nodes do that work more often"
         }
-        return steps.open.filter(isNeeded).map(\.name).min().map {
+        return openSteps.keys.filter(isNeeded).map(\.name).min().map {
             "no loss of power met the rare step in which a recovery changes \(Printable.line($0)); another run may"
         }
     }
@@ -79,18 +88,30 @@ struct SyncMoments: Sendable {
     /// Waits for any untested moment, up to three times the usual distance of the rarest.
     mutating func aimUnderLoad() {
         guard let rarest = dueCounts.min() else { return }
-        let syncs = members.values.reduce(0) { $0 + $1.count }
-        aim = Aim(beginsWithRecovery: false, syncs: 100 + 3 * syncs / rarest)
+        aim = Aim(purpose: .load, syncs: patience(forCount: rarest))
     }
 
-    mutating func aimAtRecovery() { aim = Aim(beginsWithRecovery: true, syncs: untestedFiles.isEmpty ? 10 : 300) }
+    /// Waits for the moment of an earlier loss, since a recovery may take a step only for what that has left behind.
+    mutating func aimAtCauseOfStep() {
+        guard let earlierHits = openSteps.filter({ isNeeded($0.key) }).values.min(), !hits.isEmpty else { return }
+        let place = vainRecoveries < 2 ? max(0, earlierHits - 1) : (vainRecoveries - 2) % hits.count
+        aim = Aim(purpose: .replay, targets: hits[place], syncs: patience(forCount: count(of: hits[place])))
+    }
+
+    mutating func aimAtRecovery() { aim = Aim(purpose: .recovery, syncs: untestedFiles.isEmpty ? 10 : 300) }
+
+    private func count(of moments: Set<Moment>) -> Int {
+        members.values.flatMap(\.turns).filter { moments.contains($0.key) }.map(\.value).max() ?? 1
+    }
+
+    private func patience(forCount count: Int) -> Int { 100 + 3 * members.values.reduce(0) { $0 + $1.count } / count }
 
     mutating func giveUpAim() {
         guard let vain = aim.take() else { return }
-        if vain.beginsWithRecovery {
-            vainRecoveries += 1
-        } else {
-            missed.formUnion(members.values.flatMap(\.turns.keys))
+        switch vain.purpose {
+        case .load: missed.formUnion(members.values.flatMap(\.turns.keys))
+        case .replay: break
+        case .recovery: vainRecoveries += 1
         }
     }
 
@@ -102,13 +123,13 @@ struct SyncMoments: Sendable {
 
     /// Takes the steps that a recovery has made before a sync, and returns whether the power should go now.
     mutating func note(_ made: Set<RecoveryWatch.Step>) -> Bool {
-        let untested = made.subtracting(steps.tested)
-        guard aim?.beginsWithRecovery == true, !untested.isEmpty else {
-            steps.open.formUnion(untested)
+        let untested = made.subtracting(testedSteps)
+        guard aim?.purpose == .recovery, !untested.isEmpty else {
+            for step in untested { openSteps[step] = openSteps[step] ?? hits.count }
             return false
         }
-        steps.open.subtract(untested)
-        steps.tested.formUnion(untested)
+        for step in untested { openSteps[step] = nil }
+        testedSteps.formUnion(untested)
         vainRecoveries = 0
         aim = nil
         return true
@@ -125,12 +146,15 @@ struct SyncMoments: Sendable {
         let turns = members[member, default: SyncSeries()].note(label, after: removed)
         guard !isRecovering else { return false }
         if isOfPlainLoad, members[member]?.hasStarted == true { filesOfLoad.formUnion(removed + [label]) }
-        guard let syncsLeft = aim?.syncs else { return false }
+        guard let current = aim else { return false }
         if !tested.isSuperset(of: turns) {
             tested.formUnion(turns)
+            hits.append(Set(turns))
             vainRecoveries = 0
             aim = nil
-        } else if syncsLeft == 0 {
+        } else if !current.targets.isDisjoint(with: turns) {
+            aim = nil
+        } else if current.syncs == 0 {
             giveUpAim()
         } else {
             aim?.syncs -= 1
