@@ -59,6 +59,16 @@ struct SyncMomentsTests {
         #expect(atSegment && cuts == [false, true] && moments.gap == nil)
     }
 
+    @Test("a file that is overwritten in place is torn many times, or there is no pass", arguments: [8, 50])
+    func tears(cycles: Int) {
+        var moments = SyncMoments()
+        sync(Self.cycle, &moments)
+        moments.overwrittenFiles = ["table", "log"]
+        let places = cut(&moments) { $0 < cycles ? Self.cycle : Self.quiet }
+        #expect(places.count { $0 == 18 } == min(cycles, 12))
+        #expect((moments.gap == nil) == (cycles > 12))
+    }
+
     @Test("a loss before a sync doesn't stand for one after it")
     func halfTested() {
         var moments = SyncMoments()

@@ -1,4 +1,3 @@
-import Workload
 import CKeeper
 import Deployments
 import Glibc
@@ -236,7 +235,7 @@ struct FolderImage: Sendable {
         return options.contains("sync") || options.contains("dirsync")
     }
 
-    private func require(_ status: Int32, _ path: String) throws {
+    func require(_ status: Int32, _ path: String) throws {
         guard status != 0 else { return }
         let reason = String(cString: strerror(errno))
         throw DeploymentError("power-off couldn't copy $DATA\(path): \(reason)")
@@ -261,33 +260,10 @@ struct FolderImage: Sendable {
             || folderTimes.contains { lstat(folder + $0, &facts) != 0 || facts.st_mtim.tv_nsec != $1 }
     }
 
-    private func hasChanged(_ path: String) -> Bool {
+    func hasChanged(_ path: String) -> Bool {
         var (old, new) = (stat(), stat())
         guard lstat(copy + path, &old) == 0, lstat(folder + path, &new) == 0 else { return true }
         return old.st_size != new.st_size || old.st_mtim.tv_nsec != new.st_mtim.tv_nsec
-    }
-
-    /// Lets the first of each file's changed sectors into the image, as if they had just reached the disk.
-    ///
-    /// - Returns: whether any file is torn.
-    @discardableResult
-    func tear(_ random: inout SeededGenerator) throws -> Bool {
-        var isTorn = false
-        for (id, path) in copied.mapValues(\.path).sorted(by: { $0.value < $1.value }) where hasChanged(path) {
-            var now = stat()
-            guard lstat(folder + path, &now) == 0, FileID(now) == id, cfiles_birth(folder + path) == copied[id]?.birth
-            else { continue }
-            let changed = cfiles_copy_changes(folder + path, copy + path, Self.sectorBytes, 0)
-            // Any other file may have been truncated, and its old sectors can't follow new ones then.
-            let growth = now.st_size - (AtomicFile.size(of: copy + path) ?? 0)
-            let isAppended = growth > 0 && changed <= growth / Self.sectorBytes + 2
-            guard changed > 1, growth == 0 || isAppended else { continue }
-            let status = cfiles_copy_changes(
-                folder + path, copy + path, Self.sectorBytes, 1 + random.below(changed - 1))
-            try require(status < 0 ? -1 : 0, path)
-            isTorn = true
-        }
-        return isTorn
     }
 
     /// Puts the image in the folder's place. Folders keep their inodes, by which PostgreSQL finds its old shared memory.

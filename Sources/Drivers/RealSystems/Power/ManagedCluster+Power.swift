@@ -51,10 +51,13 @@ extension ManagedCluster {
         let image = try latest.atDeath()
         if !image.kept.isEmpty { try image.truncateFiles(as: ledger) }
         if isTorn {
+            var files: [FolderImage.TearableFile] = []
             try power.state.update {
-                let hasTorn = try image.tear(&$0.random)
-                $0.tears.note(isTorn: hasTorn)
+                files = try image.tear(&$0.random)
+                $0.tears.note(isTorn: !files.isEmpty)
             }
+            let names = files.filter(\.isOverwritten).map { FollowedWrite.File($0.path, of: 0).name }
+            power.gate.update { $0.moments.overwrittenFiles.formUnion(names) }
         }
         if let ledger { power.gate.update { $0.noteSyncedFiles(of: member, in: ledger) } }
         try image.restore()

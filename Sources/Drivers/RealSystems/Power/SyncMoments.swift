@@ -20,7 +20,14 @@ struct SyncMoments: Sendable {
 
     /// Some work follows only every fourth restart, as a compaction of LevelDB does.
     private static let fewestRecoveries = 6
+    /// The losses before the sync of a file that is overwritten in place. A tear of one page seldom shows a bug.
+    private static let tearsOfFile = 12
 
+    /// The names of the files that `torn` has found overwritten in place.
+    var overwrittenFiles: Set<String> = []
+    /// By file, the losses before its sync; and the files for whose next tear a loss has waited in vain.
+    private var lossesAtSync: [Label: Int] = [:]
+    private var missedTears: Set<Label> = []
     private var members: [Int: SyncSeries] = [:]
     /// The files that the plain load has made a member sync or remove.
     private var filesOfLoad: Set<Label> = []
@@ -39,7 +46,7 @@ struct SyncMoments: Sendable {
     var isAiming: Bool { aim != nil }
 
     /// Whether a loss under the load may meet an untested moment.
-    var isDue: Bool { !dueCounts.isEmpty }
+    var isDue: Bool { !dueCounts.isEmpty || !momentsToTear.isEmpty }
 
     /// Whether a loss may meet something untested in a recovery, or in the work that follows one.
     var isRecoveryDue: Bool {
@@ -49,7 +56,7 @@ struct SyncMoments: Sendable {
 
     /// What a pass needs, and no loss has met so far.
     var gap: String? {
-        if let file = untestedFiles.min(by: { $0.name < $1.name }) {
+        if let file = untestedFiles.union(missedTears).min(by: { $0.name < $1.name }) {
             let name = file.name.isEmpty ? "$DATA" : Printable.line(file.name)
             return "no loss of power met the rare \(file.state == .removed ? "removal" : "sync") of \(name); "
                 + "let the nodes do that work more often"
@@ -85,10 +92,18 @@ struct SyncMoments: Sendable {
         }.map(\.value)
     }
 
+    private var momentsToTear: Set<Moment> {
+        let files = filesOfLoad.subtracting(missedTears).subtracting(members.values.compactMap(\.log)).filter {
+            $0.state == .old && overwrittenFiles.contains($0.name) && lossesAtSync[$0, default: 0] < Self.tearsOfFile
+        }
+        return Set(members.values.flatMap(\.turns.keys).filter { !$0.isPast && files.contains($0.next) })
+    }
+
     /// Waits for any untested moment, up to three times the usual distance of the rarest.
     mutating func aimUnderLoad() {
-        guard let rarest = dueCounts.min() else { return }
-        aim = Aim(purpose: .load, syncs: patience(forCount: rarest))
+        let targets = momentsToTear
+        guard let rarest = (dueCounts + (targets.isEmpty ? [] : [count(of: targets)])).min() else { return }
+        aim = Aim(purpose: .load, targets: targets, syncs: patience(forCount: rarest))
     }
 
     /// Waits for the moment of an earlier loss, since a recovery may take a step only for what that has left behind.
@@ -109,7 +124,9 @@ struct SyncMoments: Sendable {
     mutating func giveUpAim() {
         guard let vain = aim.take() else { return }
         switch vain.purpose {
-        case .load: missed.formUnion(members.values.flatMap(\.turns.keys))
+        case .load:
+            missed.formUnion(members.values.flatMap(\.turns.keys))
+            missedTears.formUnion(vain.targets.map(\.next))
         case .replay: break
         case .recovery: vainRecoveries += 1
         }
@@ -138,7 +155,9 @@ struct SyncMoments: Sendable {
     /// Takes a sync that is about to begin, and returns whether the power should go before it.
     ///
     /// - Parameter isOfPlainLoad: false if a fault or chosen writes may have caused it.
-    mutating func note(_ label: Label, at member: Int, afterRemoving names: Set<String> = [], isOfPlainLoad: Bool = true)
+    mutating func note(
+        _ label: Label, at member: Int, afterRemoving names: Set<String> = [], isOfPlainLoad: Bool = true
+    )
         -> Bool
     {
         let isRecovering = isRecovering(member)
@@ -159,6 +178,7 @@ struct SyncMoments: Sendable {
         } else {
             aim?.syncs -= 1
         }
+        if aim == nil { lossesAtSync[label, default: 0] += 1 }
         return aim == nil
     }
 }
