@@ -145,7 +145,7 @@ package enum Assessment {
             guard mostNodesWithoutPower(under: faults) < record.plan.nodes else {
                 let isTorn = faults.contains { $0.powerLoss == .torn }
                 return isTorn
-                    ? nil : "each sync reached the disk whole or not at all; 'power-off all torn' tears writes"
+                    ? nil : "each sync reached the disk whole; 'power-off all torn for 1s' tears writes"
             }
             return "the nodes that kept power can make up for missing syncs; 'power-off all' tests those"
         }

@@ -150,7 +150,7 @@ final class PowerSupply: CallWatcher {
         guard let time = state.value.longestNanoseconds.map(Quantity.describe(nanoseconds:)) else { return [] }
         let held = "power-off held the nodes' syncs for \(time) before they died, which an outage may include"
         let writes = state.value.evidence.writes
-        let followed = writes == 0 ? "" : "; it checked the syncs of \(writes) \(writes == 1 ? "write" : "writes")"
+        let followed = writes < 2 ? "" : "; it checked the syncs of \(writes) writes"
         return [held + followed] + (hasDeniedRing ? [Self.ringNote] : [])
     }
 
