@@ -52,7 +52,7 @@ package enum Assessment {
         let gap = Evidence(block, record).gap
         if let service = ServiceAfterFaults(block, record) {
             if let load = block.load, !load.servedInOvertime.isEmpty, block.awaitedKinds.isEmpty {
-                noteLate(service, in: &record, after: load.overtimeNanoseconds)
+                noteLate(service, in: &record, load)
             } else if let failure = service.failure, !record.isInterrupted, !TrialValidity.hasErrors(record),
                 !(record.plan.followsEvents && service.isBackInDrain)
             {
@@ -98,11 +98,18 @@ package enum Assessment {
         return record
     }
 
-    private static func noteLate(_ service: ServiceAfterFaults, in record: inout TrialRecord, after overtime: UInt64) {
+    private static func noteLate(_ service: ServiceAfterFaults, in record: inout TrialRecord, _ load: LoadObservation) {
         guard !service.hasFailedThroughout else {
             let advice = "try fewer --clients or a longer --timeout"
             return record.validity.refuse(.errors, "\(TrialRecord.earlyFailures); \(advice)")
         }
+        if service.hasLastingFailures, service.kindsInOutage.isEmpty, !record.plan.followsEvents {
+            let advice =
+                load.isShortOfNodes
+                ? "a killed node stayed down, so add a restart" : "they may fail without any fault too, or end later"
+            return record.validity.refuse(.errors, "\(TrialRecord.lastingFailures); \(advice)")
+        }
+        let overtime = load.overtimeNanoseconds
         let late = TrialRecord.lateService
         guard record.plan.followsEvents else {
             let seconds = (record.windowNanoseconds + overtime) / 1_000_000_000 + 3

@@ -26,6 +26,11 @@ extension TrialRecord {
     /// Whether ``endsWithoutService`` only because the window was too short.
     package var isServedLate: Bool { validity.notes.contains { $0.contains(Self.lateService) } }
 
+    static let lastingFailures = "some operations still failed at the window's end"
+
+    /// Whether ``endsWithoutService`` although each kind of operation was served again.
+    package var endsWithSomeFailures: Bool { validity.notes.contains { $0.contains(Self.lastingFailures) } }
+
     /// The reasons for which reports put the trial's figures in doubt. Exit codes and columns follow ``validity``.
     package var doubts: [Validity.Reason] {
         // A broken invariant ends a simulated trial, which is its result.

@@ -13,7 +13,7 @@ struct DoubtMarks {
         guard let reason = row.gravestDoubt else { return verdict.joined() }
         if !reasons.contains(reason) { reasons.append(reason) }
         // A fault does explain the errors of an outage that outlasts the window.
-        let isLate = reason == .errors && row.records.contains(where: \.isServedLate)
+        let isLate = reason == .errors && row.records.contains { $0.isServedLate || $0.endsWithSomeFailures }
         if isLate || [.noisyHost, .notSteady, .stoodStill].contains(reason) {
             notes[reason, default: []].formUnion(
                 row.records.flatMap(\.validity.notes).filter { $0.hasPrefix(reason.rawValue) })

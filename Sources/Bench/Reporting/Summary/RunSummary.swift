@@ -45,6 +45,10 @@ struct RunSummary {
             return Sentence(
                 text: "\(part(down)) had failures even before the first fault. No answer was wrong.", tone: .doubt)
         }
+        if down > 0, records.count(where: \.endsWithSomeFailures) == down {
+            return Sentence(
+                text: "\(part(down)) ended while some operations failed. No answer was wrong.", tone: .doubt)
+        }
         if down > 0 {
             return Sentence(text: "\(part(down)) ended before service was back. No answer was wrong.", tone: .doubt)
         }

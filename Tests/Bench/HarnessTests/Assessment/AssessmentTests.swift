@@ -193,6 +193,18 @@ struct AssessmentTests {
         #expect(seen.assessed.isServedLate)
     }
 
+    @Test("failures that last beside served operations don't ask for a longer window", arguments: [false, true])
+    func lastingFailures(isNodeDown: Bool) throws {
+        var seen = try ObservedTrial.observations(faults: ObservedTrial.crash) { _, time in
+            time >= 1_000 && time % 30 == 0 ? .failed(.rejected) : .answered
+        }
+        seen.load?.isShortOfNodes = isNodeDown
+        seen.load?.servedInOvertime = ["get", "put"]
+        let notes = seen.assessed.validity.notes.joined()
+        #expect(seen.assessed.endsWithSomeFailures && !notes.contains("--duration"), "\(notes)")
+        #expect(notes.contains("add a restart") == isNodeDown, "\(notes)")
+    }
+
     @Test(
         "only a rare kind of operation may miss a window that ends at an event", arguments: [UInt64(1), 3],
         [false, true])
