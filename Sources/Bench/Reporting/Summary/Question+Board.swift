@@ -70,7 +70,8 @@ extension Question {
     private func bars(_ marks: inout DoubtMarks) -> Board {
         let (figures, labels) = (figures, RowLabels(contest.rows))
         let conclusion = Conclusion(contest: contest, labels: labels, figure: figures[0])
-        let winner = conclusion.winner
+        let objection = figures[0].unendedWords == nil ? nil : SyncHold.objection(toRanking: contest.rows, labels)
+        let winner = objection == nil ? conclusion.winner : nil
         func order(_ row: ResultRow) -> (Int, Double) {
             guard let reading = figures[0].reading(of: row) else { return (2, 0) }
             return (row.verdict.isViolated ? 1 : 0, figures[0].isHigherBetter ? -reading.middle : reading.middle)
@@ -111,7 +112,8 @@ extension Question {
                     mark: ([marks.mark(of: row)] + [served].compactMap(\.self)).filter { !$0.isEmpty }.joined(
                         separator: " "),
                     tone: row.tone, isWinner: row.plan == winner?.plan)
-            }, conclusion: conclusion.sentence + (more > 0 ? " The details have \(more) more rows." : ""),
+            },
+            conclusion: (objection ?? conclusion.sentence) + (more > 0 ? " The details have \(more) more rows." : ""),
             remarks: remarks(on: conclusion), essentialColumns: essential + 1)
     }
 

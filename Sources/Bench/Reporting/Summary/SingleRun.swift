@@ -123,16 +123,10 @@ struct SingleRun {
 
     /// Says how much of the longest outage is coordbench's own doing.
     private var holdOfSyncs: String {
-        let outages = (record.sides.first ?? []).flatMap { $0.outages ?? [] }
-        let all = [partialOutage].compactMap(\.self) + outages
-        guard let longest = all.max(by: { $0.nanoseconds < $1.nanoseconds }) else { return "" }
-        let isNamed = partialOutage.map { $0.nanoseconds == longest.nanoseconds } ?? true
+        guard let hold = SyncHold(in: record, partialOutage: partialOutage) else { return "" }
+        let isNamed = partialOutage.map { $0.nanoseconds == hold.outage.nanoseconds } ?? true
         let outage = isNamed ? "that outage" : "the longest time without any service"
-        let parts = record.faults.filter { $0.form?.powerLoss != nil }.compactMap { fault in
-            fault.happenedAfterNanoseconds.map { longest.nanoseconds(from: fault.afterNanoseconds, to: $0) }
-        }
-        guard !row.plan.runsInSimulator, let part = parts.max(), part > 0 else { return "" }
-        let time = HumanUnits.duration(Double(part))
+        let time = HumanUnits.duration(Double(hold.nanoseconds))
         return " Of \(outage), \(time) came before the loss, while coordbench held syncs back."
     }
 

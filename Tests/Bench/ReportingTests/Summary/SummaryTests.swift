@@ -20,6 +20,21 @@ struct SummaryTests {
         TrialRecord.made(name, rate: rate).inTurns(factors)
     }
 
+    @Test("outages aren't ranked if much of one is coordbench's own hold", arguments: [UInt64(1), 400])
+    func hold(milliseconds: UInt64) throws {
+        let records = try [("always", 500), ("everysec", 100)].map { (name: String, outage: UInt64) in
+            try TrialRecord.made(name).struck("power-off 0", as: "power-off 0", role: nil, outage: outage * 1_000_000)
+                .with {
+                    $0.faults[0].reachedAfterNanoseconds = (300 + (name == "always" ? milliseconds : 1)) * 1_000_000
+                    $0.availability[0].outages = [
+                        OutageRecord(300_000_000..<(300 + outage) * 1_000_000, hasFailures: true)
+                    ]
+                }
+        }
+        let board = try #require(records.boards.first)
+        #expect(board.conclusion.hasSuffix("before the loss: 400 ms with always.") == (milliseconds == 400))
+    }
+
     @Test(
         "a sentence says who is ahead of whom, and no more than the blocks show",
         arguments: [

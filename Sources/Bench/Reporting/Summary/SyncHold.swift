@@ -1,0 +1,35 @@
+import Records
+
+/// The part of a trial's longest outage in which coordbench held syncs back, before a loss of power.
+struct SyncHold {
+    let nanoseconds: UInt64
+    let outage: OutageRecord
+
+    /// Nil if the outage has no such part.
+    ///
+    /// - Parameter partialOutage: the longest outage of some operations, if the report names it.
+    init?(in record: TrialRecord, partialOutage: OutageRecord?) {
+        let all = [partialOutage].compactMap(\.self) + (record.sides.first ?? []).flatMap { $0.outages ?? [] }
+        guard let longest = all.max(by: { $0.nanoseconds < $1.nanoseconds }) else { return nil }
+        let parts = record.faults.filter { $0.form?.powerLoss != nil }.compactMap { fault in
+            fault.happenedAfterNanoseconds.map { longest.nanoseconds(from: fault.afterNanoseconds, to: $0) }
+        }
+        guard !record.plan.runsInSimulator, let part = parts.max(), part > 0 else { return nil }
+        nanoseconds = part
+        outage = longest
+    }
+
+    /// Says why these rows' outages can't be ranked; nil if no hold is a tenth of its outage.
+    static func objection(toRanking rows: [ResultRow], _ labels: RowLabels) -> String? {
+        let holds = rows.compactMap { row -> (row: ResultRow, hold: SyncHold)? in
+            let own = row.records.compactMap { SyncHold(in: $0, partialOutage: $0.partialOutage) }
+            return own.max { $0.nanoseconds < $1.nanoseconds }.map { (row, $0) }
+        }
+        guard rows.count > 1, let (row, hold) = holds.max(by: { $0.hold.nanoseconds < $1.hold.nanoseconds }),
+            holds.contains(where: { 10 * $0.hold.nanoseconds > $0.hold.outage.nanoseconds })
+        else { return nil }
+        return
+            "These times can't be ranked. They include the time in which coordbench held syncs back before the loss: "
+            + "\(HumanUnits.duration(Double(hold.nanoseconds))) with \(labels.list([row]))."
+    }
+}
