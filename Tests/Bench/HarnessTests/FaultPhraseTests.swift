@@ -30,6 +30,7 @@ struct FaultPhraseTests {
             ("1s pause leader; 2s kill former leader", "1 pause 0; 2 kill 0"),
             ("1s power-off 1 torn for 1s", "1 power-off 1 torn; 2 restart 1"),
             ("1s power-off 1 for 1s torn", "1 power-off 1 torn; 2 restart 1"),
+            ("1s one-way leader -> followers; 2s one-way followers>leader", "1 one-way 0>1,2; 2 one-way 1,2>0"),
             ("1s partition leader | rest; 2s one-way 1 -> 2", "1 partition 0|rest; 2 one-way 1>2"),
             ("1s kill n1 for 1s; 3s one-way n0>n1,n2", "1 kill 1; 2 restart 1; 3 one-way 0>1,2"),
             ("1s partition n0|n1,n2 for 1s; 3s partition rest|1", "1 partition 0|rest; 2 heal; 3 partition 1|rest"),

@@ -11,6 +11,7 @@ struct FaultPhrase {
     private static let spellings: [(typed: String, meant: String)] = [
         (", ", ","), ("->", ">"), (" > ", ">"), (" |", "|"), ("| ", "|"), ("poweroff", "power-off"),
         ("power off", "power-off"), (" the ", " "), (" node ", " "), (" nodes ", " "), (" and ", ","),
+        ("leader>followers", "leader>rest"), ("followers>leader", "rest>leader"),
         ("former leader", FaultResolver.formerLeader), ("old leader", FaultResolver.formerLeader),
     ]
 
