@@ -179,6 +179,9 @@ struct RunCommand: ParsableCommand {
             Terminal.remark("note: \(limit)")
         }
         for note in try SystemCatalogue.offered.startNotes(of: plan.trials) { Terminal.remark("note: \(note)") }
+        if plan.trials.contains(where: { $0.losesPower && !$0.faults.contains { $0.form?.isRestart == true } }) {
+            Terminal.remark("note: no node restarts after the loss of power, so no lost write can show; add 'for 1s'")
+        }
         if case let drills = plan.trials.count(where: \.hasCommands), drills > 1 {
             Terminal.note("note: your commands run in each of \(drills) trials")
         }

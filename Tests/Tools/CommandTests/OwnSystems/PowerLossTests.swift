@@ -225,6 +225,7 @@ struct PowerLossTests {
             let result = try await Command.run(words, in: folder)
             #expect(result.status == 0, "\(result.testDescription)")
             #expect(result.output.contains("hotspot"))
+            #expect(result.errors.contains("no node restarts"))
         }
     }
 
