@@ -73,6 +73,16 @@ struct UnfinishedWriteTests {
         #expect(run.result.status == 4, "\(run.result.testDescription)")
     }
 
+    @Test(
+        "losses meet a merge of tables, and tear a page beside its copy", .enabled(if: Tier.isAll),
+        arguments: ["tables", "pages"], ["", "-hasty"])
+    func compaction(layout: String, flaw: String) async throws {
+        let run = try await OwnSystem.run(
+            OwnSystem.smallStore("compacting.py", way: layout + flaw, nodes: 1),
+            "--timeout 20s --fault 'served+200ms power-off all \(layout == "pages" ? "torn " : "")for 10ms'")
+        #expect(run.result.status == (flaw.isEmpty ? 0 : 4), "\(run.result.testDescription)")
+    }
+
     @Test("a lock is staked that was released before", arguments: Tier.sample(1, of: ["power-off all", "kill 0"]))
     func usedLock(fault: String) async throws {
         let run = try await OwnSystem.run(
