@@ -16,7 +16,9 @@ extension ManagedCluster {
     /// Takes a member's present files for durable, unless it has a ledger. Its set-up runs outside the filter.
     func beginLedger(of member: Int) {
         guard let power, power.ledgers[member].value == nil else { return }
-        guard power.state.value.comingLosses > 0 || power.nextLoss != nil else { return }
+        let state = power.state.value
+        // The recovery from the last loss may show a step that needs another.
+        guard state.comingLosses > 0 || state.evidence.isRepeated || power.nextLoss != nil else { return }
         let own = realFolder(of: member)
         let ledger = power.ledgers[member]
         ledger.set(SyncLedger(of: own, since: SyncLedger.now))

@@ -175,6 +175,14 @@ final class PowerSupply: CallWatcher {
         return state.evidence.gap == nil ? closingLoss : nil
     }
 
+    /// The same, once a recovery has been tested. After the last one, no further moment is noted, since no loss would follow.
+    func decideNextLoss() -> LossRole? {
+        gate.update { $0.isWatching = false }
+        let role = nextLoss
+        if role != nil || !state.value.evidence.isRepeated { gate.update { $0.isWatching = true } }
+        return role
+    }
+
     /// The next of the losses that follow when the chosen writes have been tested.
     private var closingLoss: LossRole? {
         let state = state.value

@@ -6,6 +6,7 @@ struct SyncGate: Sendable {
     var moments = SyncMoments()
     /// Whether a fault has come since all members last lost power. Its work, such as an election, won't come again.
     var isDisturbed = false
+    var isWatching = true
     /// By member, the syncs that wait. Nil for a member whose syncs may begin.
     private(set) var calls: [Int: [HeldCall]] = [:]
     /// By member, the names of the files that it has ever synced. Its other files hold nothing that it needs.
@@ -49,7 +50,7 @@ struct SyncGate: Sendable {
     ///
     /// - Parameter ledger: that of the call's member, before it has taken the call.
     mutating func holds(_ call: HeldCall, after ledger: SyncLedger?, among members: Range<Int>) -> Bool {
-        if let ledger, calls.isEmpty, isDue(call, after: ledger) { close(for: members) }
+        if let ledger, isWatching, calls.isEmpty, isDue(call, after: ledger) { close(for: members) }
         calls[call.member]?.append(call)
         return calls[call.member] != nil
     }

@@ -179,7 +179,9 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
             abilities.takesConnections = managed.takesConnections
             abilities.withholdSyncs = { try managed.withholdSyncs(of: $0.map { Int($0.rawValue) }, $1) }
             // A restart could hide that a node hasn't come back.
-            abilities.nextLoss = { [self] in closedMember == nil && !servers.lacksNode ? managed.power?.nextLoss : nil }
+            abilities.nextLoss = { [self] in
+                closedMember == nil && !servers.lacksNode ? managed.power?.decideNextLoss() : nil
+            }
         }
         if let hosts = cluster.value?.layout.hostNetwork {
             abilities.clientHost = { hosts.entry(to: Links.client, naming: [$0]) }
