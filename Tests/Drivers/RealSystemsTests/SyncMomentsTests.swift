@@ -45,6 +45,16 @@ struct SyncMomentsTests {
         #expect(moments.gap?.contains("rare sync of folder") == true)
     }
 
+    @Test("work that only the further losses have caused gets brief attempts, and can't prevent a pass")
+    func afterWindow() {
+        var moments = SyncMoments()
+        moments.isInWindow = false
+        sync(Self.cycle, &moments)
+        _ = moments.note([RecoveryWatch.Step(name: "table", kind: .drop)])
+        #expect(cut(&moments) { _ in Self.quiet }.count == 4)
+        #expect(moments.gap == nil)
+    }
+
     @Test("each kind of file that is removed gets a loss, although all syncs look alike")
     func removal() {
         var moments = SyncMoments()
@@ -74,7 +84,7 @@ struct SyncMomentsTests {
         var moments = SyncMoments()
         sync(Self.cycle, &moments)
         _ = cut(&moments) { $0 < 2 ? Self.cycle : Self.quiet }
-        #expect(moments.untestedFiles.map(\.name) == ["folder"])
+        #expect(moments.neededFiles.map(\.name) == ["folder"])
     }
 
     @Test("work that follows only some restarts is met by further ones")
@@ -140,7 +150,8 @@ struct SyncMomentsTests {
         sync(Self.logs, &moments)
         moments.noteDeath(of: 0)
         _ = moments.note([RecoveryWatch.Step(name: name, kind: kind)])
-        #expect(cut(&moments) { _ in Self.quiet }.count == 6)
-        #expect((moments.gap?.contains("recovery changes \(name)") == true) == (kind == .drop || name == "table"))
+        let isNeeded = kind == .drop || name == "table"
+        #expect(cut(&moments) { _ in Self.quiet }.count == (isNeeded ? 6 : 3))
+        #expect((moments.gap?.contains("recovery changes \(name)") == true) == isNeeded)
     }
 }

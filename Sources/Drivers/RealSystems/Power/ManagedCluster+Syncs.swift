@@ -17,6 +17,7 @@ extension ManagedCluster {
             if stakes.role.followsWindow { $0.evidence.isRepeated = true }
             if stakes.role == .plain { $0.plainLosses += 1 }
         }
+        if stakes.role.followsWindow { power.gate.update { $0.moments.isInWindow = false } }
         let isBlackout = members.with { all in all.indices.allSatisfy { struck.contains($0) || all[$0].groups.isEmpty }
         }
         defer { power.gate.update { $0.isDisturbed = !isBlackout } }
@@ -55,8 +56,7 @@ extension ManagedCluster {
     private func takeImagesAtGate(of struck: [Int], _ power: PowerSupply, as role: LossRole) throws -> [WritableFiles] {
         if role == .aimed { power.gate.update { $0.moments.aimUnderLoad() } }
         if role == .double, !power.state.value.awaitsSecondLoss { power.gate.update { $0.moments.aimAtCauseOfStep() } }
-        let isNeeded = !power.gate.value.moments.untestedFiles.isEmpty
-        wait(.seconds(isNeeded ? 60 : 20)) { !power.gate.value.moments.isAiming }
+        wait(power.gate.value.moments.longestWaitNanoseconds) { !power.gate.value.moments.isAiming }
         power.gate.update {
             $0.moments.giveUpAim()
             $0.close(for: struck)

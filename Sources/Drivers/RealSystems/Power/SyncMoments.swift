@@ -4,6 +4,8 @@ import UserText
 ///
 /// The few writes before a loss of power seldom meet one, so each moment gets a loss of its own. Threads interleave by
 /// chance, so a turn may never come again. But a pass needs a loss before and after each file that the load has synced.
+///
+/// It needs them only for the work of the trial's window. Each wait causes ever rarer work, which gets brief attempts.
 struct SyncMoments: Sendable {
     typealias Label = SyncSeries.Label
     typealias Moment = SyncSeries.Moment
@@ -20,9 +22,12 @@ struct SyncMoments: Sendable {
 
     /// Some work follows only every fourth restart, as a compaction of LevelDB does.
     private static let fewestRecoveries = 6
+    private static let briefRecoveries = 3
     /// The losses before the sync of a file that is overwritten in place. A tear of one page seldom shows a bug.
     private static let tearsOfFile = 12
 
+    /// False once the further losses have begun.
+    var isInWindow = true
     /// The names of the files that `torn` has found overwritten in place.
     var overwrittenFiles: Set<String> = []
     /// By file, the losses before its sync; and the files for whose next tear a loss has waited in vain.
@@ -31,6 +36,8 @@ struct SyncMoments: Sendable {
     private var members: [Int: SyncSeries] = [:]
     /// The files that the plain load has made a member sync or remove.
     private var filesOfLoad: Set<Label> = []
+    private var filesOfWindow: Set<Label> = []
+    private var stepsOfWindow: Set<RecoveryWatch.Step> = []
     private var tested: Set<Moment> = []
     /// Those that a loss under the load has waited for in vain.
     private var missed: Set<Moment> = []
@@ -50,13 +57,15 @@ struct SyncMoments: Sendable {
 
     /// Whether a loss may meet something untested in a recovery, or in the work that follows one.
     var isRecoveryDue: Bool {
-        let tries = max(Self.fewestRecoveries, openSteps.keys.contains(where: isNeeded) ? 2 + hits.count : 0)
-        return (!openSteps.isEmpty || !untestedFiles.isEmpty) && vainRecoveries < tries
+        if !neededFiles.isEmpty || openSteps.keys.contains(where: isNeeded) {
+            return vainRecoveries < max(Self.fewestRecoveries, 2 + hits.count)
+        }
+        return !openSteps.isEmpty && vainRecoveries < Self.briefRecoveries
     }
 
     /// What a pass needs, and no loss has met so far.
     var gap: String? {
-        if let file = untestedFiles.union(missedTears).min(by: { $0.name < $1.name }) {
+        if let file = neededFiles.union(missedTears.intersection(filesOfWindow)).min(by: { $0.name < $1.name }) {
             let name = file.name.isEmpty ? "$DATA" : Printable.line(file.name)
             return "no loss of power met the rare \(file.state == .removed ? "removal" : "sync") of \(name); "
                 + "let the nodes do that work more often"
@@ -67,7 +76,8 @@ struct SyncMoments: Sendable {
     }
 
     private func isNeeded(_ step: RecoveryWatch.Step) -> Bool {
-        switch step.kind {
+        guard stepsOfWindow.contains(step) else { return false }
+        return switch step.kind {
         case .drop: true
         // A log loses its end only by chance, after a torn write or beside a leader that lacks it.
         case .trim: !members.values.contains { $0.log?.name == step.name }
@@ -77,10 +87,19 @@ struct SyncMoments: Sendable {
     }
 
     /// The files of the load that lack a loss before their sync, or one after it.
-    var untestedFiles: Set<Label> {
+    private var untestedFiles: Set<Label> {
         let exact = tested.filter { !$0.isPast }
         let met = Set(exact.map(\.next)).intersection(exact.map(\.previous))
         return filesOfLoad.subtracting(met).subtracting(members.values.compactMap(\.log))
+    }
+
+    var neededFiles: Set<Label> { untestedFiles.intersection(filesOfWindow) }
+
+    /// The longest wait for the present aim.
+    var longestWaitNanoseconds: UInt64 {
+        guard let aim else { return 0 }
+        let isNeeded = !neededFiles.isEmpty || aim.targets.contains { filesOfWindow.contains($0.next) }
+        return .seconds(isNeeded || aim.purpose == .recovery ? 60 : 5)
     }
 
     /// How often each due moment has come. Once a wait has been in vain, a single sighting may well be chance.
@@ -108,12 +127,12 @@ struct SyncMoments: Sendable {
 
     /// Waits for the moment of an earlier loss, since a recovery may take a step only for what that has left behind.
     mutating func aimAtCauseOfStep() {
-        guard let earlierHits = openSteps.filter({ isNeeded($0.key) }).values.min(), !hits.isEmpty else { return }
+        guard let earlierHits = openSteps.values.min(), !hits.isEmpty else { return }
         let place = vainRecoveries < 2 ? max(0, earlierHits - 1) : (vainRecoveries - 2) % hits.count
         aim = Aim(purpose: .replay, targets: hits[place], syncs: patience(forCount: count(of: hits[place])))
     }
 
-    mutating func aimAtRecovery() { aim = Aim(purpose: .recovery, syncs: untestedFiles.isEmpty ? 10 : 300) }
+    mutating func aimAtRecovery() { aim = Aim(purpose: .recovery, syncs: neededFiles.isEmpty ? 10 : 300) }
 
     private func count(of moments: Set<Moment>) -> Int {
         members.values.flatMap(\.turns).filter { moments.contains($0.key) }.map(\.value).max() ?? 1
@@ -143,6 +162,7 @@ struct SyncMoments: Sendable {
         let untested = made.subtracting(testedSteps)
         guard aim?.purpose == .recovery, !untested.isEmpty else {
             for step in untested { openSteps[step] = openSteps[step] ?? hits.count }
+            if isInWindow { stepsOfWindow.formUnion(untested) }
             return false
         }
         for step in untested { openSteps[step] = nil }
@@ -164,7 +184,10 @@ struct SyncMoments: Sendable {
         let removed = names.map { Label(name: $0, state: .removed) }
         let turns = members[member, default: SyncSeries()].note(label, after: removed)
         guard !isRecovering else { return false }
-        if isOfPlainLoad, members[member]?.hasStarted == true { filesOfLoad.formUnion(removed + [label]) }
+        if isOfPlainLoad, members[member]?.hasStarted == true {
+            filesOfLoad.formUnion(removed + [label])
+            if isInWindow { filesOfWindow = filesOfLoad }
+        }
         guard let current = aim else { return false }
         if !tested.isSuperset(of: turns) {
             tested.formUnion(turns)
