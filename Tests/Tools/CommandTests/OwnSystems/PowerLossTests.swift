@@ -8,7 +8,7 @@ struct PowerLossTests {
     private func run(_ way: String, _ fault: String = "power-off all") async throws -> RealRun {
         try await OwnSystem.run(
             OwnSystem.smallStore("durable.py", way: way, nodes: 1),
-            "--clients 2 --think 5ms --warm-up 0s --duration 4s --timeout 20s --key-count 4 --fault '200ms \(fault) for 100ms'"
+            "--clients 2 --think 5ms --warm-up 0s --timeout 20s --key-count 4 --fault 'served+200ms \(fault) for 100ms'"
         )
     }
 
@@ -177,8 +177,8 @@ struct PowerLossTests {
     func locks(way: String, status: Int32) async throws {
         let run = try await OwnSystem.run(
             lockServer(way),
-            "--clients 2 --think 5ms --warm-up 0s --duration 4s --timeout 20s --lease 20s "
-                + "--fault '200ms power-off all for 100ms'")
+            "--clients 2 --think 5ms --warm-up 0s --timeout 20s --lease 20s "
+                + "--fault 'served+200ms power-off all for 100ms'")
         #expect(run.result.status == status, "\(run.result.testDescription)")
     }
 
@@ -189,7 +189,7 @@ struct PowerLossTests {
         let way = "lazy-start"
         let run = try await OwnSystem.run(
             service == "lock" ? lockServer(way) : OwnSystem.smallStore("durable.py", way: way, nodes: 1),
-            "--clients 1 --think 5ms --warm-up 0s --duration 4s --timeout 20s --fault '1s power-off all for 100ms' "
+            "--clients 1 --think 5ms --warm-up 0s --timeout 20s --fault 'served+1s power-off all for 100ms' "
                 + (service == "lock" ? "--lease 20s" : "--key-count 4"))
         let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
         // On a busy machine, the loss of power meets one of those writes.
@@ -200,7 +200,7 @@ struct PowerLossTests {
     func deletes(way: String) async throws {
         let run = try await OwnSystem.run(
             storeWithDeletes(way),
-            "--clients 2 --think 5ms --warm-up 0s --duration 4s --fault '200ms power-off all for 100ms'")
+            "--clients 2 --think 5ms --warm-up 0s --fault 'served+200ms power-off all for 100ms'")
         #expect(run.result.status == (way == "fsync" ? 0 : 4), "\(run.result.testDescription)")
     }
 
