@@ -20,6 +20,7 @@ final class ClientHub: @unchecked Sendable {  // confined to the loop
     private(set) var usedServers: [Bool] = []
     /// Gets each connection whose TLS handshake has ended, with its session of OpenSSL.
     var onHandshake: ((Connection, OpaquePointer?) -> Void)?
+    var failedHandshakes = FailedHandshakes()
     private var timers = Heap<Timer>()
     /// Work in the order of its deadlines, from `firstWatched` on. All have the same timeout.
     private var watched: [Pending?] = []

@@ -1,3 +1,4 @@
+import Measurement
 import ProtocolKit
 
 /// Keeps one connection to any of several servers. When it ends, the next one goes to the next server.
@@ -13,6 +14,8 @@ final class Route<Link: Connection> {
     var givesUp: Bool
     /// Whether the search begins at the first server again when a connection that was ready has ended.
     var prefersFirst = false
+    /// Whether a handshake costs the server so much that the clients should take turns; see ``FailedHandshakes``.
+    var sharesFailures = false
     private(set) var current: Link?
     private var turn = 0
     private var failedAttempts = 0
@@ -44,22 +47,36 @@ final class Route<Link: Connection> {
             return missed(.notDone(.unreachable, "a partition cuts the client off from its servers"))
         }
         turn += skipped
-        let link = make(server(at: turn))
+        let target = server(at: turn)
+        let start = MonotonicClock.now()
+        if sharesFailures, !givesUp, let failure = seat.hub.failedHandshakes.failure(of: target, at: start) {
+            turn += 1
+            return missed(failure)
+        }
+        let link = make(target)
         current = link
         seat.add(link)
         seat.hub.use(link.server)
         var wasReady = false
+        var isSilent = false
         link.onReady = { [self] in
             (wasReady, failedAttempts) = (true, 0)
+            seat.hub.failedHandshakes.noteSuccess(of: target)
             let ready = waiting
             waiting = []
             for (work, body) in ready { use(work, body) }
         }
         link.onEnd = { [self] failure in
             (current, turn) = (nil, wasReady && prefersFirst ? 0 : turn + 1)
-            if !wasReady { missed(failure) }
+            guard !wasReady else { return }
+            // Other failures may be this client's own.
+            if sharesFailures, !isSilent, failure.error != .sessionExpired {
+                seat.hub.failedHandshakes.note(failure, of: target, from: start, to: MonotonicClock.now())
+            }
+            missed(failure)
         }
         seat.hub.after(min(Self.longestHandshake, seat.hub.timeout)) {
+            isSilent = true
             if !wasReady { link.end(.notDone(.unreachable, "it takes the connection and doesn't answer")) }
         }
         do {

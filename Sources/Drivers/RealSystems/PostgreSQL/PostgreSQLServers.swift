@@ -115,12 +115,15 @@ final class PostgreSQLServers: ServerGroup {
     }
 
     func route(_ seat: Seat, to servers: [Int], _ session: PostgreSQLSession) -> Route<PostgreSQLConnection> {
-        Route(seat, servers: servers) { [self] server in
+        let route = Route<PostgreSQLConnection>(seat, servers: servers) { [self] server in
             let name = "\(tag)\(connections.add(1, ordering: .relaxed).newValue)"
             let connection = connection(seat, to: server, name: name, session)
             connection.objection = { [self] in objection(to: $0, of: server) }
             return connection
         }
+        // A server starts a process for each attempt, even while it recovers.
+        route.sharesFailures = true
+        return route
     }
 
     /// A route that makes no load, and that any server may take.
