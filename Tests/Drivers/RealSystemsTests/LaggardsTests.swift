@@ -22,9 +22,11 @@ struct LaggardsTests {
         #expect(attempt { _ in .behind([0, 1]) } == ([0], nil))
     }
 
-    @Test("a leader gets further attempts, after the others")
+    @Test("a member that has lagged once, and then never again, is no pass")
     func leader() {
-        #expect(attempt { $0 == 0 ? .needed : .behind([$0]) } == ([0, 1, 0, 0], nil))
+        let (tried, gap) = attempt { $0 == 0 ? .needed : .behind([$0]) }
+        #expect(tried == [0, 1] + Array(repeating: 0, count: 7))
+        #expect(gap?.contains("node 0 lagged") == true)
     }
 
     @Test("an attempt without an answer has tested nothing")

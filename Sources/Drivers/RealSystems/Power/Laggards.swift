@@ -10,21 +10,22 @@ struct Laggards: Sendable {
         case unanswered
     }
 
-    /// A member that is needed after this many restarts has a fixed role.
-    private static let mostAttempts = 3
+    private static let mostUnanswered = 3
+    /// A restart may make it the leader again.
+    private static let mostNeeded = 8
 
     var seen: Set<Int> = []
     private var tested: Set<Int> = []
     private var needed: [Int: Int] = [:]
     private var unanswered: [Int: Int] = [:]
 
-    private var open: [Int] {
-        seen.subtracting(tested).filter { needed[$0, default: 0] < Self.mostAttempts }.sorted()
-    }
+    private var open: [Int] { seen.subtracting(tested).sorted() }
 
     /// The member for the next attempt. They take turns, since each restart may choose another leader.
     var due: Int? {
-        let hopeful = open.filter { unanswered[$0, default: 0] < Self.mostAttempts }
+        let hopeful = open.filter {
+            unanswered[$0, default: 0] < Self.mostUnanswered && needed[$0, default: 0] < Self.mostNeeded
+        }
         return hopeful.min { needed[$0, default: 0] < needed[$1, default: 0] }
     }
 
