@@ -31,6 +31,9 @@ extension TrialRecord {
     /// Whether ``endsWithoutService`` although each kind of operation was served again.
     package var endsWithSomeFailures: Bool { validity.notes.contains { $0.contains(Self.lastingFailures) } }
 
+    /// Whether the errors of a fault have outlasted the window. That fault does explain them.
+    package var hasErrorsAfterWindow: Bool { isServedLate || endsWithSomeFailures }
+
     /// The reasons for which reports put the trial's figures in doubt. Exit codes and columns follow ``validity``.
     package var doubts: [Validity.Reason] {
         // A broken invariant ends a simulated trial, which is its result.

@@ -12,8 +12,7 @@ struct DoubtMarks {
         let verdict = row.verdict.isViolated ? ["VIOLATED"] : row.isUnproved ? ["unproved"] : []
         guard let reason = row.gravestDoubt else { return verdict.joined() }
         if !reasons.contains(reason) { reasons.append(reason) }
-        // A fault does explain the errors of an outage that outlasts the window.
-        let isLate = reason == .errors && row.records.contains { $0.isServedLate || $0.endsWithSomeFailures }
+        let isLate = reason == .errors && row.records.contains(where: \.hasErrorsAfterWindow)
         if isLate || [.noisyHost, .notSteady, .stoodStill].contains(reason) {
             notes[reason, default: []].formUnion(
                 row.records.flatMap(\.validity.notes).filter { $0.hasPrefix(reason.rawValue) })

@@ -126,14 +126,14 @@ struct RunSummary {
         return [count, advice].compactMap(\.self).map { Sentence(text: $0) }
     }
 
-    /// Says why a fault was missed, if that is the reason to doubt the results.
-    private func missedFault(for reason: Validity.Reason) -> String? {
-        // The verdict of a single trial has said so.
-        guard results.records.count > 1 || results.records.first?.verdict.reason?.contains(" missed: ") != true else {
-            return nil
-        }
+    /// A doubt in the trial's own words, if the general ones would mislead.
+    private func ownWords(for reason: Validity.Reason) -> String? {
         let note = results.records.flatMap(\.validity.notes).first { $0.hasPrefix("\(reason.rawValue): ") }
-        return reason == .faultMissed ? note.map { "\($0.capitalisedSentence)." } : nil
+        let sentence = note.map { "\($0.capitalisedSentence)." }
+        if reason == .errors, results.records.contains(where: \.hasErrorsAfterWindow) { return sentence }
+        // The verdict of a single trial has said so.
+        let isSaid = results.records.count == 1 && results.records[0].verdict.reason?.contains(" missed: ") == true
+        return reason == .faultMissed && !isSaid ? sentence : nil
     }
 
     /// Further broken promises, events that no figure shows, and the limits of the results.
@@ -145,7 +145,7 @@ struct RunSummary {
             isOutage && [.errors, .stoodStill, .notSteady].contains($0) ? nil : $0
         }
         let doubts = doubt.map {
-            [Sentence(text: missedFault(for: $0) ?? $0.sentence, tone: .doubt)]
+            [Sentence(text: ownWords(for: $0) ?? $0.sentence, tone: .doubt)]
         }
         let sentences =
             stories.dropFirst(Self.mostStories.told).prefix(Self.mostStories.named).map(\.headline)
