@@ -220,6 +220,8 @@ struct EmulationTests {
             ("etcd --runtime simulator", "only coordbench's own algorithms"), ("etcd --capacity 300", "take capacity"),
             ("etcd --fault '1s disk full 0'", "not be made to fail"),
             ("etcd-lock --fault '1s pause c0'", "can't be paused"), ("raft --fault '1s pause holder'", "has no holder"),
+            ("etcd-lock --fault '1s power-off holder'", "the holder is a client"),
+            ("raft --fault '1 kill leader for 1'", "write it as '1s kill leader for 1s'"),
             ("redis --bandwidth 1MB/s", "redis has none"), ("redlock --bandwidth 1MB/s", "redlock has none"),
             ("redis-server-redlock --fault '1s delay 0>1 5ms'", "no links between servers"),
             ("etcd --connect 127.0.0.1:1 --rtt 5ms", "needs servers that coordbench starts"),

@@ -220,6 +220,9 @@ struct MatrixExpansion {
             if fault.value.form?.isCut == true, FaultResolver.roles(in: fault.value.text).contains("holder") {
                 throw refuse("a cut can't name the holder; cut off a client, as in 'partition c0|rest'")
             }
+            if fault.value.form?.powerLoss != nil, FaultResolver.roles(in: fault.value.text).contains("holder") {
+                throw refuse("only nodes lose power, and the holder is a client; write 'pause holder', or name a node")
+            }
             if trial.nodes == 1, case .oneWay? = fault.value.form, fault.value.text.contains("rest") {
                 throw refuse(
                     "\(trial.variant) has one node here, so '\(fault.value.text)' has no link to cut; see --nodes")

@@ -51,7 +51,9 @@ public struct TimedFault: Sendable, Hashable, Codable {
             if parts.count == 2, parts[0].first?.isNumber == true {
                 let digits = parts[0].prefix { $0.isNumber || $0 == "." }
                 let time = Quantity.duration(String(parts[0].dropLast())) == nil ? digits + "s" : parts[0].dropLast()
-                throw FaultTextError(text, "'\(parts[0])' isn't a time; write it as '\(time) \(parts[1])'")
+                let lacksUnit = words.dropLast().last == "for" && text.last?.isNumber == true
+                let mended = "\(time) \(parts[1])\(lacksUnit ? "s" : "")"
+                throw FaultTextError(text, "'\(parts[0])' isn't a time; write it as '\(mended)'")
             }
             // If the fault itself is invalid, report that instead of the missing time.
             if Self.command(in: text) == nil { _ = try FaultPhrase(text) }
