@@ -33,6 +33,33 @@ final class SyncLedgerTests {
         try? String(contentsOfFile: "\(folder)/\(name)", encoding: .utf8)
     }
 
+    @Test(
+        "a rename needs a sync of its folder, unless the next sync commits the journal",
+        arguments: ["in place", "append", "fsync", "folder", "late folder"])
+    func unsyncedRename(next: String) throws {
+        try sync("aaaa", to: "log")
+        ledger?.renames.note(try write("table", to: "draft"), at: time)
+        if next == "folder" { ledger?.renames.noteSyncOfFolder() }
+        let text = next == "append" ? "bbbbb" : "bbbb"
+        ledger?.note(syncOf: try write(text, to: "log"), isDataOnly: next != "fsync", at: time)
+        if next == "late folder" { ledger?.renames.noteSyncOfFolder() }
+        ledger?.note(syncOf: try write(text, to: "log"), isDataOnly: true, at: time + 2_000_000_000)
+        #expect(ledger?.renames.unsynced == (next == "in place" ? "\(folder)/draft" : nil))
+    }
+
+    @Test("a removal is seen at the first sync after it, and only once")
+    func drops() throws {
+        let text = String(repeating: "x", count: 2_000)
+        var drops = Drops()
+        for name in ["gone", "stays"] { drops.note(removalOf: try write(text, to: name), at: time) }
+        drops.note(try write(text, to: "trimmed"), cutTo: 1_000)
+        drops.note(try write(text, to: "torn"), cutTo: 1_990)
+        #expect(drops.take(at: time).map { [$0.file.path: $0.isTrim] } == [["\(folder)/trimmed": true]])
+        try FileManager.default.removeItem(atPath: "\(folder)/gone")
+        #expect(drops.take(at: time).map { [$0.file.path: $0.isTrim] } == [["\(folder)/gone": false]])
+        #expect(drops.take(at: time).isEmpty)
+    }
+
     /// Returns what stands against a pass.
     private func losePower(meanwhile: () throws -> Void = {}) throws -> String? {
         var withholding = Withholding(folder: folder)

@@ -48,7 +48,7 @@ struct SyncMomentsTests {
     @Test("work that only the further losses have caused gets brief attempts, and can't prevent a pass")
     func afterWindow() {
         var moments = SyncMoments()
-        moments.isInWindow = false
+        moments.endWindow(after: 0)
         sync(Self.cycle, &moments)
         _ = moments.note([RecoveryWatch.Step(name: "table", kind: .drop)])
         #expect(cut(&moments) { _ in Self.quiet }.count == 4)
@@ -104,6 +104,73 @@ struct SyncMomentsTests {
         sync(Self.logs, &moments)
         #expect(cut(&moments) { _ in Self.quiet }.count == 1)
         #expect(moments.gap == nil)
+    }
+
+    @Test("work after a fault is waited for as long as the window, and is needed once the plain load repeats it")
+    func workAfterFault() {
+        var moments = SyncMoments()
+        for name in Self.cycle { _ = moments.note(SyncMoments.Label(name: name), at: 0, isOfPlainLoad: false) }
+        moments.endWindow(after: 20_000_000_000)
+        moments.aimUnderLoad()
+        #expect(moments.longestWaitNanoseconds == 25_000_000_000 && moments.gap == nil)
+        _ = cut(&moments) { $0 == 0 ? Self.cycle : Self.quiet }
+        #expect(moments.gap?.contains("rare sync of table") == true)
+    }
+
+    /// Two members that have each removed a segment in the window.
+    private func replicas() -> SyncMoments {
+        var moments = SyncMoments()
+        for member in 0..<2 {
+            for _ in 0..<20 { _ = moments.note(SyncMoments.Label(name: "log"), at: member) }
+            _ = remove(at: member, &moments)
+        }
+        return moments
+    }
+
+    private func remove(at member: Int, _ moments: inout SyncMoments) -> Bool {
+        moments.note(SyncMoments.Label(name: "log"), at: member, afterRemoving: ["segment"])
+    }
+
+    @Test("another member goes on until it reaches the same moment")
+    func sameMoment() {
+        var moments = replicas()
+        moments.aimUnderLoad()
+        var stops = [remove(at: 0, &moments)]
+        stops.append(moments.note(SyncMoments.Label(name: "log"), at: 1))
+        stops.append(remove(at: 1, &moments))
+        moments.giveUpAim()
+        stops.append(remove(at: 1, &moments))
+        #expect(stops == [true, false, true, false])
+    }
+
+    @Test("a removal also gets a loss while each other member lags, or there is no pass", arguments: [[0, 1], [1]])
+    func lag(removers: [Int]) {
+        var moments = replicas()
+        moments.hasLaggards = true
+        var slowMembers: [Int?] = []
+        while moments.isDue, slowMembers.count < 20 {
+            moments.aimUnderLoad()
+            slowMembers.append(moments.slowMember)
+            _ = removers.first { remove(at: $0, &moments) }
+            moments.giveUpAim()
+        }
+        #expect(slowMembers == (removers == [1] ? [nil, 0, 1, 1, 1] : [nil, 0, 1]))
+        #expect((moments.gap?.contains("segment while node 1 lagged") == true) == (removers == [1]))
+    }
+
+    @Test("such a loss is repeated while some other member doesn't get to the removal", arguments: [3, 2])
+    func together(removers: Int) {
+        var moments = replicas()
+        _ = moments.note(SyncMoments.Label(name: "log"), at: 2)
+        moments.hasLaggards = true
+        var losses = 0
+        while moments.isDue, losses < 20 {
+            moments.aimUnderLoad()
+            for member in 0..<removers { _ = remove(at: member, &moments) }
+            moments.giveUpAim()
+            losses += 1
+        }
+        #expect(losses == (removers == 3 ? 4 : 12) && moments.gap == nil)
     }
 
     @Test("a recovery has a moment at each step that destroys data")

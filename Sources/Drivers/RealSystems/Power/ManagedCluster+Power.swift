@@ -29,7 +29,8 @@ extension ManagedCluster {
             for member in struck { send(SIGSTOP, to: member) }
             for (member, open) in zip(struck, files) { try review(member, open, power) }
             power.state.update {
-                $0.longestNanoseconds = max($0.longestNanoseconds ?? 0, MonotonicClock.now() - start)
+                let held = stakes.role.followsWindow ? 0 : MonotonicClock.now() - start
+                $0.longestNanoseconds = max($0.longestNanoseconds ?? 0, held)
                 $0.comingLosses -= struck.count
             }
         } catch {

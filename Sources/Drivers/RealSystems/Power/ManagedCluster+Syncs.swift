@@ -17,7 +17,8 @@ extension ManagedCluster {
             if stakes.role.followsWindow { $0.evidence.isRepeated = true }
             if stakes.role == .plain { $0.plainLosses += 1 }
         }
-        if stakes.role.followsWindow { power.gate.update { $0.moments.isInWindow = false } }
+        let elapsed = MonotonicClock.now() - power.state.value.loadStart
+        if stakes.role.followsWindow { power.gate.update { $0.moments.endWindow(after: elapsed) } }
         let isBlackout = members.with { all in all.indices.allSatisfy { struck.contains($0) || all[$0].groups.isEmpty }
         }
         defer { power.gate.update { $0.isDisturbed = !isBlackout } }
@@ -38,6 +39,7 @@ extension ManagedCluster {
         let laggard = power.dueLaggard
         let trail = try follower.follow(writes, leavingBehind: laggard)
         power.state.update { $0.laggards.seen.formUnion(follower.laggards) }
+        if !follower.laggards.isEmpty { power.gate.update { $0.moments.hasLaggards = true } }
         if let laggard, trail.cutGaps.isEmpty, trail.lateFile == nil {
             power.state.update { $0.laggards.note(follower.laggardOutcome, of: laggard) }
             isAtOnce = stakes.role == .further
@@ -50,22 +52,6 @@ extension ManagedCluster {
             witnessWrites(of: load, power, slowestAnswer: follower.answerTimes.max() ?? 0)
         }
         return (files, isAtOnce)
-    }
-
-    /// Lets no further sync begin while the load goes on. Just before a sync, most is at risk.
-    private func takeImagesAtGate(of struck: [Int], _ power: PowerSupply, as role: LossRole) throws -> [WritableFiles] {
-        if role == .aimed { power.gate.update { $0.moments.aimUnderLoad() } }
-        if role == .double, !power.state.value.awaitsSecondLoss { power.gate.update { $0.moments.aimAtCauseOfStep() } }
-        wait(power.gate.value.moments.longestWaitNanoseconds) { !power.gate.value.moments.isAiming }
-        power.gate.update {
-            $0.moments.giveUpAim()
-            $0.close(for: struck)
-        }
-        wait(power.stepNanoseconds)
-        let files = try takeImages(of: struck, power)
-        if role == .double { power.state.update { $0.awaitsSecondLoss.toggle() } }
-        if power.state.value.awaitsSecondLoss { power.gate.update { $0.moments.aimAtRecovery() } }
-        return files
     }
 
     func wait(_ nanoseconds: UInt64, until isDone: () -> Bool = { false }) {

@@ -14,6 +14,7 @@ final class PowerSupply: CallWatcher {
         var withholdings: [Int: Withholding] = [:]
         /// How often a member is still to lose power.
         var comingLosses = 0
+        var loadStart: UInt64 = 0
         /// Says which earlier changes a loss of power couldn't take.
         var sparedChanges: String?
         /// How many of the users' writes were answered without a sync, before a loss of all members.
@@ -24,7 +25,7 @@ final class PowerSupply: CallWatcher {
         var submitters: Set<Int> = []
         var foreigners: Set<Int> = []
         var hasDeniedRing = false
-        /// The longest time from the first image to the members' death.
+        /// The longest time from the first image to the members' death, within the window.
         var longestNanoseconds: UInt64?
         var evidence = SyncEvidence()
         /// Whether a call that can't pass has blocked the writes that went out one at a time.
@@ -35,6 +36,8 @@ final class PowerSupply: CallWatcher {
         var mixedFile: String?
         /// A file with `O_DSYNC`, if most writes before a loss of all members have changed one.
         var unheldLog: String?
+        /// See ``Renames``.
+        var doubtOfRename: String?
         /// Whether other trials make up for the moments that this one leaves out.
         var isSampled = false
         var plainLosses = 0
@@ -72,7 +75,12 @@ final class PowerSupply: CallWatcher {
         state.update { $0.evidence.nextTime = plan.followsEvents ? "served+1s" : "\(seconds)s" }
     }
 
-    func expectLosses() { state.update { $0.comingLosses = plannedLosses } }
+    func expectLosses() {
+        state.update {
+            $0.comingLosses = plannedLosses
+            $0.loadStart = MonotonicClock.now()
+        }
+    }
 
     /// Takes a fault that is about to be applied.
     func note(_ fault: Fault) {
@@ -91,6 +99,7 @@ final class PowerSupply: CallWatcher {
     /// Call it when the member gets another folder.
     func endLedger(of member: Int) {
         noteSynchronousFiles(of: member)
+        if let doubt = ledgers[member].value?.doubtOfRename(at: member) { state.update { $0.doubtOfRename = doubt } }
         ledgers[member].update {
             $0?.discardCopies()
             $0 = nil
@@ -148,7 +157,7 @@ final class PowerSupply: CallWatcher {
 
     var notes: [String] {
         guard let time = state.value.longestNanoseconds.map(Quantity.describe(nanoseconds:)) else { return [] }
-        let held = "power-off held the nodes' syncs for \(time) before they died, which an outage may include"
+        let held = "power-off slowed the nodes' syncs for \(time) before they died, which latencies include"
         let writes = state.value.evidence.writes
         let followed = writes < 2 ? "" : "; it checked the syncs of \(writes) writes"
         return [held + followed] + (hasDeniedRing ? [Self.ringNote] : [])
@@ -159,7 +168,7 @@ final class PowerSupply: CallWatcher {
         if let obstacle { return obstacle }
         let state = state.value
         guard state.longestNanoseconds != nil, !state.hasMetWrites else {
-            return state.evidence.gap ?? state.sparedChanges ?? lackOfLosses
+            return state.evidence.gap ?? state.sparedChanges ?? state.doubtOfRename ?? lackOfLosses
         }
         return "no node wrote to its folder just before it lost power, so its syncs weren't tested"
     }
@@ -246,7 +255,7 @@ final class PowerSupply: CallWatcher {
         var isTaken = false
         state.update { state in
             switch call.facts.kind {
-            case CSECCOMP_CONNECT, CSECCOMP_BIND, CSECCOMP_TRUNCATE: break
+            case CSECCOMP_CONNECT, CSECCOMP_BIND, CSECCOMP_TRUNCATE, CSECCOMP_REMOVE: break
             case CSECCOMP_FOREIGN: state.foreigners.insert(call.member)
             case CSECCOMP_RING:
                 state.hasDeniedRing = true
@@ -263,7 +272,7 @@ final class PowerSupply: CallWatcher {
     private func holdsAtGate(_ call: HeldCall) -> Bool {
         var isHeld = false
         ledgers[call.member].update { ledger in
-            gate.update { isHeld = $0.holds(call, after: ledger, among: ledgers.indices) }
+            gate.update { isHeld = $0.holds(call, after: &ledger) }
         }
         if isHeld, call.facts.kind == CSECCOMP_FSYNC, let file = SeenFile(at: call.descriptorLink) {
             ledgers[call.member].update { $0?.truncations.note(comingSyncOf: file) }
@@ -276,11 +285,20 @@ final class PowerSupply: CallWatcher {
     func endWithholding(of member: Int) -> Withholding? {
         var ended: Withholding?
         state.update { ended = $0.withholdings.removeValue(forKey: member) }
-        var gated: [HeldCall] = []
-        gate.update { gated = $0.open(for: member) }
         ledgers[member].update { $0?.makesCopies = true }
-        for call in gated { ledgers[member].update { $0?.note(call) } }
-        for call in gated + (ended?.calls ?? []) { call.release() }
+        openGate(for: member)
+        for call in ended?.calls ?? [] { call.release() }
         return ended
+    }
+
+    /// Lets the syncs begin that wait at a member's gate.
+    func openGate(for member: Int, onlyOnce: Bool = false) {
+        var gated: [HeldCall] = []
+        gate.update {
+            gated = $0.open(for: member)
+            if onlyOnce { $0.close(for: [member]) }
+        }
+        for call in gated { ledgers[member].update { $0?.note(call) } }
+        for call in gated { call.release() }
     }
 }

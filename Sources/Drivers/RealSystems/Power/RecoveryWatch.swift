@@ -15,43 +15,28 @@ struct RecoveryWatch: Sendable {
         let kind: Kind
     }
 
-    /// Each sync of new data looks at all of them.
-    private static let mostFiles = 4_096
-
     /// The files as they were before the recovery, unless it has dropped them.
-    private var files: [(file: SeenFile, name: String)]
-    /// The step that the latest sync has completed.
-    private var rewrite: Step?
+    private var files: [SeenFile.Identity: (stamp: FolderListing.Stamp, name: String)] = [:]
+    /// Those since the latest sync of new data.
+    private var steps: Set<Step> = []
 
-    /// - Parameter synced: the files that hold anything that the member needs. The newest ones are watched.
+    /// - Parameter synced: the files that hold anything that the member needs.
     init(of synced: [(file: SeenFile, name: String)]) {
-        files = Array(synced.sorted { $0.file.stamp.time > $1.file.stamp.time }.prefix(Self.mostFiles))
+        for (file, name) in synced { files[file.identity] = (file.stamp, name) }
     }
 
     /// Takes a sync that is about to begin, and returns the steps since the one before it.
     ///
     /// - Parameter synced: its file, unless that is the log. A write to the log is no step of a recovery.
-    mutating func steps(beforeSyncOf synced: SeenFile?, _ truncations: Truncations) -> Set<Step> {
-        let known = files.first { $0.file.identity == synced?.identity }
-        // A recovery may sync all files as they are, which changes nothing.
-        if let known, known.file.stamp == synced?.stamp { return [] }
-        var steps: Set<Step> = []
-        files.removeAll { file, name in
-            guard let kind = Self.loss(of: file, truncations) else { return false }
-            steps.insert(Step(name: name, kind: kind))
-            return true
+    mutating func steps(beforeSyncOf synced: SeenFile?, after drops: [Drops.Drop]) -> Set<Step> {
+        let known = synced.flatMap { files[$0.identity] }
+        for drop in drops {
+            guard let name = files.removeValue(forKey: drop.file.identity)?.name else { continue }
+            steps.insert(Step(name: name, kind: drop.isTrim ? .trim : .drop))
         }
-        if let rewrite { steps.insert(rewrite) }
-        rewrite = known.map { Step(name: $0.name, kind: .rewrite) }
+        // A recovery may sync all files as they are, which changes nothing.
+        if let known, known.stamp == synced?.stamp { return [] }
+        defer { steps = known.map { [Step(name: $0.name, kind: .rewrite)] } ?? [] }
         return steps
-    }
-
-    /// Less than a sector is a lock file, or the torn end of a log. A file may have been emptied and filled again.
-    private static func loss(of earlier: SeenFile, _ truncations: Truncations) -> Step.Kind? {
-        guard earlier.stamp.size > FolderImage.sectorBytes else { return nil }
-        let present = SeenFile(at: earlier.path).flatMap { $0.identity == earlier.identity ? $0.stamp.size : nil }
-        let least = min(present ?? 0, truncations.leastSize(of: earlier) ?? .max)
-        guard earlier.stamp.size - least > FolderImage.sectorBytes else { return nil }
-        return least == 0 ? .drop : .trim
     }
 }

@@ -1,7 +1,7 @@
 import CSeccomp
 import Records
 
-/// Holds the syncs of all members before they begin, at once or from a chosen moment on.
+/// Holds the syncs of members before they begin, at once or from a chosen moment on.
 struct SyncGate: Sendable {
     var moments = SyncMoments()
     /// Whether a fault has come since all members last lost power. Its work, such as an election, won't come again.
@@ -12,7 +12,8 @@ struct SyncGate: Sendable {
     /// By member, the names of the files that it has ever synced. Its other files hold nothing that it needs.
     private var syncedNames: [Int: Set<String>] = [:]
     private var recoveries: [Int: RecoveryWatch] = [:]
-    private var removals: [Int: RemovalWatch] = [:]
+    /// The syncs of all members that haven't had to wait.
+    private(set) var passedSyncs = 0
 
     mutating func close(for members: some Sequence<Int>) {
         for member in members { calls[member] = calls[member] ?? [] }
@@ -24,19 +25,19 @@ struct SyncGate: Sendable {
     mutating func noteDeath(of member: Int) {
         moments.noteDeath(of: member)
         recoveries[member] = nil
-        removals[member] = nil
     }
 
     /// Call it when a member's folder is as a loss of power has left it.
     ///
     /// - Parameter ledger: the member's until then.
     mutating func expectRecovery(of member: Int, after ledger: SyncLedger) {
-        recoveries[member] = RecoveryWatch(of: Self.files(in: ledger, named: syncedNames[member] ?? []))
+        recoveries[member] = RecoveryWatch(of: needed(SeenFile.all(in: ledger.folder), of: member, ledger))
     }
 
-    /// The files that were synced, or have one of these names.
-    private static func files(in ledger: SyncLedger, named names: Set<String>) -> [(file: SeenFile, name: String)] {
-        let all = SeenFile.all(in: ledger.folder).map { (file: $0, name: name(of: $0.path, in: ledger)) }
+    /// Those of the files that were synced, or have the name of one that was.
+    private func needed(_ files: [SeenFile], of member: Int, _ ledger: SyncLedger) -> [(file: SeenFile, name: String)] {
+        let names = syncedNames[member] ?? []
+        let all = files.map { (file: $0, name: Self.name(of: $0.path, in: ledger)) }
         return all.filter { names.contains($0.name) || ledger.wasSynced($0.file) }
     }
 
@@ -49,27 +50,23 @@ struct SyncGate: Sendable {
     /// Returns whether a sync has to wait.
     ///
     /// - Parameter ledger: that of the call's member, before it has taken the call.
-    mutating func holds(_ call: HeldCall, after ledger: SyncLedger?, among members: Range<Int>) -> Bool {
-        if let ledger, isWatching, calls.isEmpty, isDue(call, after: ledger) { close(for: members) }
-        calls[call.member]?.append(call)
-        return calls[call.member] != nil
+    mutating func holds(_ call: HeldCall, after ledger: inout SyncLedger?) -> Bool {
+        let member = call.member
+        let drops = ledger?.drops.take(at: SyncLedger.now) ?? []
+        if let ledger, isWatching, calls[member] == nil, isDue(call, drops, after: ledger) { close(for: [member]) }
+        calls[member]?.append(call)
+        if calls[member] == nil { passedSyncs += 1 }
+        return calls[member] != nil
     }
 
-    private mutating func isDue(_ call: HeldCall, after ledger: SyncLedger) -> Bool {
+    private mutating func isDue(_ call: HeldCall, _ drops: [Drops.Drop], after ledger: SyncLedger) -> Bool {
         let member = call.member
         let label = Self.label(of: call, after: ledger)
-        let isLog = moments.isLog(label, at: member)
-        var removed: Set<String> = []
         if moments.isRecovering(member) {
-            let file = label.name.isEmpty || isLog ? nil : SeenFile(at: call.descriptorLink)
-            let steps = recoveries[member]?.steps(beforeSyncOf: file, ledger.truncations) ?? []
-            if moments.note(steps) { return true }
-        } else {
-            let names = syncedNames[member] ?? []
-            removed = removals[member, default: RemovalWatch()].removals(beforeSyncOfLog: isLog) {
-                Self.files(in: ledger, named: names)
-            }
+            let file = label.name.isEmpty || moments.isLog(label, at: member) ? nil : SeenFile(at: call.descriptorLink)
+            if moments.note(recoveries[member]?.steps(beforeSyncOf: file, after: drops) ?? []) { return true }
         }
+        let removed = Set(needed(drops.map(\.file), of: member, ledger).map(\.name))
         // The ledger stops copying while the member's syncs are withheld.
         let isOfPlainLoad = ledger.makesCopies && !isDisturbed
         return moments.note(label, at: member, afterRemoving: removed, isOfPlainLoad: isOfPlainLoad)

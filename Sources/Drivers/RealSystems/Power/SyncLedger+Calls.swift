@@ -1,5 +1,6 @@
 import CSeccomp
 import Glibc
+import Records
 
 extension SyncLedger {
     static let submitNote = "its node syncs by io_submit"
@@ -16,6 +17,7 @@ extension SyncLedger {
         case CSECCOMP_SYNCED_WRITE: noteSyncedWrite(call)
         case CSECCOMP_OPEN, CSECCOMP_OPEN_HOW: noteOpen(call, at: now)
         case CSECCOMP_TRUNCATE: noteTruncation(call, at: now)
+        case CSECCOMP_REMOVE: noteRemoval(call, at: now)
         default: break
         }
         guard synchronous.count > Self.mostFiles else { return }
@@ -24,14 +26,17 @@ extension SyncLedger {
     }
 
     private mutating func noteFileSync(_ call: HeldCall, at now: Int) {
-        if let file = SeenFile(at: call.descriptorLink) { return note(syncOf: file, at: now) }
+        if let file = SeenFile(at: call.descriptorLink) {
+            return note(syncOf: file, isDataOnly: call.facts.flags == 1, at: now)
+        }
         // Otherwise it syncs a folder.
+        renames.noteSyncOfFolder()
         if call.file == nil, call.isWaiting { noteSyncOfAll(at: now) }
     }
 
     private mutating func noteMemorySync(_ call: HeldCall, at now: Int) {
         guard let parts = call.mappedParts else { return noteSyncOfAll(at: now) }
-        for (file, range) in parts { note(syncOf: file, ranges: [range], at: now) }
+        for (file, range) in parts { note(syncOf: file, ranges: [range], isDataOnly: true, at: now) }
     }
 
     private mutating func noteSyncedWrite(_ call: HeldCall) {
@@ -45,6 +50,32 @@ extension SyncLedger {
         let size = Int(clamping: call.facts.length)
         note(trimOf: file, to: size, at: now)
         truncations.note(file, to: size, byOpening: false)
+        let real = call.facts.descriptor < 0 ? path : AtomicFile.linkTarget(call.descriptorLink)
+        if let named = real.flatMap(SeenFile.init), named.path.hasPrefix(folder + "/") {
+            drops.note(named, cutTo: size)
+        }
+    }
+
+    private mutating func noteRemoval(_ call: HeldCall, at now: Int) {
+        let (source, target) = call.removedPaths
+        let isRename = call.facts.target_address != 0
+        let moved = files(at: source, withFolders: isRename)
+        let replaced = files(at: target, withFolders: false)
+        for file in moved + replaced { drops.note(removalOf: file, at: now) }
+        if let log = replaced.first, isLog(log.identity), let draft = moved.first, isUnsynced(draft) {
+            renames.replacedLog = log.path
+        }
+        if isRename, let synced = moved.first(where: wasSynced) { renames.note(synced, at: now) }
+    }
+
+    private func isUnsynced(_ file: SeenFile) -> Bool {
+        file.stamp.size > FolderImage.sectorBytes && remains(of: file) == .nothing
+    }
+
+    /// - Parameter withFolders: whether a folder stands for its files.
+    private func files(at path: String?, withFolders: Bool) -> [SeenFile] {
+        guard let path, path.hasPrefix(folder + "/") else { return [] }
+        return SeenFile(at: path).map { [$0] } ?? (withFolders ? SeenFile.all(in: path) : [])
     }
 
     private mutating func noteOpen(_ call: HeldCall, at now: Int) {
@@ -53,7 +84,9 @@ extension SyncLedger {
         if flags & O_DSYNC == 0 {
             let file = call.openedFile.flatMap(SeenFile.init)
             synchronous.notePlainOpen(of: file)
-            if let file, flags & O_TRUNC != 0 { truncations.note(file, to: 0, byOpening: true) }
+            guard let file, flags & O_TRUNC != 0 else { return }
+            truncations.note(file, to: 0, byOpening: true)
+            if file.path.hasPrefix(folder + "/") { drops.note(file, cutTo: 0) }
         } else if let path = call.openedFile {
             synchronous.noteOpen(of: path, by: call.facts.thread, at: now)
         } else if call.isWaiting {

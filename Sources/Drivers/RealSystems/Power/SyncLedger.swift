@@ -17,6 +17,8 @@ struct SyncLedger: Sendable {
 
     private struct Entry: Sendable {
         var stamp: FolderListing.Stamp
+        /// See ``SeenFile/bytes``.
+        var bytes: Int
         /// Its ``SeenFile/changeTime`` when it was adopted.
         var firstChangeTime: Int?
         var syncs = 0
@@ -35,6 +37,8 @@ struct SyncLedger: Sendable {
     let folder: String
     var synchronous = SynchronousFiles()
     var truncations = Truncations()
+    var drops = Drops()
+    var renames = Renames()
     /// Why syncs may have gone unseen; nil if none has.
     var blindness: String?
     /// An image may share the copies, which must then stay as they are.
@@ -62,7 +66,7 @@ struct SyncLedger: Sendable {
     mutating func adopt(_ path: String) {
         for _ in 0..<3 {
             guard let file = SeenFile(at: path) else { return }
-            entries[file.identity] = Entry(stamp: file.stamp, firstChangeTime: file.changeTime)
+            entries[file.identity] = Entry(stamp: file.stamp, bytes: file.bytes, firstChangeTime: file.changeTime)
             guard blindness == nil, !synchronous.contains(file) else { return }
             copies.save(file)
             if copies.path(of: file.identity) != nil { return }
@@ -70,8 +74,10 @@ struct SyncLedger: Sendable {
     }
 
     /// - Parameter ranges: nil for the whole file.
-    mutating func note(syncOf file: SeenFile, ranges: Set<Range<Int>>? = nil, at time: Int) {
+    mutating func note(syncOf file: SeenFile, ranges: Set<Range<Int>>? = nil, isDataOnly: Bool = false, at time: Int) {
         syncs += 1
+        let earlier = entries[file.identity].map { (stamp: $0.stamp, bytes: $0.bytes) }
+        renames.note(syncOf: file, after: earlier, isDataOnly: isDataOnly, at: time)
         if entries.count >= Self.mostFiles { takeAllForSynced(at: time) }
         take(file, ranges: ranges, at: time)
     }
@@ -87,6 +93,7 @@ struct SyncLedger: Sendable {
     mutating func noteSyncOfAll(at time: Int) {
         syncs += 1
         syncsOfAll += 1
+        renames.noteSyncOfFolder()
         guard !Self.isFrequent(syncsOfAll, among: syncs) else { return takeAllForSynced(at: time) }
         wholeTime = time
         truncations = Truncations()
@@ -105,7 +112,7 @@ struct SyncLedger: Sendable {
 
     private mutating func take(_ file: SeenFile, ranges: Set<Range<Int>>?, at time: Int) {
         let isNew = isNew(file)
-        var entry = entries[file.identity] ?? Entry(stamp: file.stamp)
+        var entry = entries[file.identity] ?? Entry(stamp: file.stamp, bytes: file.bytes)
         // Recovery may sync all files once, which would use up the budget.
         let mayMatch = entry.syncs == 0 && entry.stamp == file.stamp && entry.firstChangeTime == file.changeTime
         if entry.syncs == 0 { entry.firstSync = syncs }
@@ -113,6 +120,7 @@ struct SyncLedger: Sendable {
         entry.trim = nil
         truncations.note(syncOf: file)
         entry.stamp = file.stamp
+        entry.bytes = file.bytes
         entries[file.identity] = entry
         guard makesCopies, blindness == nil, !isLog(file.identity) else { return copies.remove(file.identity) }
         if mayMatch, copies.matches(file) { return }

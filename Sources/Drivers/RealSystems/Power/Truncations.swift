@@ -33,7 +33,5 @@ struct Truncations: Sendable {
         return entry.isReplaced && file.stamp.size > 0 ? nil : entry.size
     }
 
-    func leastSize(of file: SeenFile) -> Int? { entries[file.identity]?.size }
-
     var isEmpty: Bool { entries.isEmpty }
 }

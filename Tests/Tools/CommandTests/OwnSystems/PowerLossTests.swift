@@ -149,6 +149,16 @@ struct PowerLossTests {
     }
 
     @Test(
+        "replicas lose power within the same compaction, also while another node lags", .enabled(if: Tier.isAll),
+        arguments: ["compacting", "compacting-hasty", "compacting-hasty-followers"])
+    func replicatedCompaction(way: String) async throws {
+        let run = try await OwnSystem.run(
+            OwnSystem.smallStore("quorum.py", way: way, nodes: 3),
+            "--think 20ms --timeout 20s --fault 'served+1s power-off all for 10ms'")
+        #expect(run.result.status == (way == "compacting" ? 0 : 4), "\(run.result.testDescription)")
+    }
+
+    @Test(
         "a node that was killed earlier loses only its unsynced data", .enabled(if: Tier.isAll),
         arguments: ["sound", "unsynced-note"])
     func killedNode(way: String) async throws {

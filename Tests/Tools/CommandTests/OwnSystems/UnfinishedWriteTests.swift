@@ -83,6 +83,15 @@ struct UnfinishedWriteTests {
         #expect(run.result.status == (flaw.isEmpty ? 0 : 4), "\(run.result.testDescription)")
     }
 
+    @Test("a rename that nothing makes durable is no pass", .enabled(if: Tier.isAll), arguments: ["sound", "hasty"])
+    func unsyncedRename(way: String) async throws {
+        let run = try await OwnSystem.run(
+            OwnSystem.smallStore("preallocated.py", way: way, nodes: 1),
+            "--timeout 20s --fault 'served+1s power-off all for 10ms'")
+        let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
+        #expect(way == "sound" ? verdict.isCorrect : verdict.reason?.contains("renamed $DATA/draft") == true)
+    }
+
     @Test("a lock is staked that was released before", arguments: Tier.sample(1, of: ["power-off all", "kill 0"]))
     func usedLock(fault: String) async throws {
         let run = try await OwnSystem.run(

@@ -5,6 +5,8 @@ Each node syncs its writes in batches. $WAY is a list of these words:
 - encoded: the logs don't show the keys and values.
 - own: node 0 recovers only from its own log.
 - eager: with each batch, a node also confirms the first write of its next one.
+- compacting: after every 100 writes, a node replaces its log by one with the latest write of each key.
+- hasty: it doesn't sync that file first. With "followers", node 0 does.
 """
 
 import os
@@ -19,7 +21,7 @@ from small_http import serve
 ways = os.environ["WAY"].split("-")
 coding = "cp037" if "encoded" in ways else "ascii"
 peers = [(peer.split(":")[0], int(peer.split(":")[1])) for peer in os.environ["PEERS"].split(",")]
-log = os.open(os.environ["DATA"] + "/log", os.O_RDWR | os.O_CREAT | os.O_APPEND)
+path = os.environ["DATA"] + "/log"
 listener = socket.create_server((os.environ["HOST"], int(os.environ["PEER_PORT"])))
 confirmations = {}
 locks = {}
@@ -30,7 +32,21 @@ def receive(link, waiting):
         waiting.put(line)
 
 
+def compact(log):
+    lines = os.pread(log, 64 << 20, 0).decode(coding).splitlines(keepends=True)
+    latest = {line.split()[1]: line for line in lines}
+    draft = os.open(path + ".draft", os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_APPEND)
+    os.write(draft, "".join(latest.values()).encode(coding))
+    if "hasty" not in ways or ("followers" in ways and os.environ["ID"] == "0"):
+        os.fdatasync(draft)
+    os.replace(path + ".draft", path)
+    os.close(log)
+    return draft
+
+
 def follow():
+    log = os.open(path, os.O_RDWR | os.O_CREAT | os.O_APPEND)
+    written = 0
     link = listener.accept()[0]
     link.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     link.sendall(os.pread(log, 64 << 20, 0).decode(coding).encode() + b"\n")
@@ -39,6 +55,10 @@ def follow():
     while True:
         batch = [waiting.get()]
         batch += [waiting.get() for _ in range(waiting.qsize())]
+        if "compacting" in ways and written >= 100:
+            log = compact(log)
+            written %= 100
+        written += len(batch)
         os.write(log, "".join(batch).encode(coding))
         os.fdatasync(log)
         if "eager" in ways and not waiting.empty():
