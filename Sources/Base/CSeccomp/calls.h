@@ -26,15 +26,13 @@ extern long syscall(long number, ...);
 // The calls that a filter shows, in groups.
 #define CSECCOMP_SYNCS 1u
 #define CSECCOMP_SOCKETS 2u
-// Everything else that can make data durable, each open for writing, and each truncation or removal.
+// Everything else that can make data durable, each open for writing, and each truncation.
 #define CSECCOMP_DURABILITY 4u
 
 // Only x86-64 has these calls.
 #ifndef SYS_open
 #define SYS_open 0xFFFFFFF0
 #define SYS_creat 0xFFFFFFF1
-#define SYS_unlink 0xFFFFFFF2
-#define SYS_rename 0xFFFFFFF3
 #endif
 
 #define CSECCOMP_ON(number, action) BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, number, 0, 1), BPF_STMT(BPF_RET | BPF_K, action)
@@ -69,11 +67,6 @@ static inline int cseccomp_watch(unsigned groups) {
         CSECCOMP_ON(SYS_creat, others),
         CSECCOMP_ON(SYS_ftruncate, others),
         CSECCOMP_ON(SYS_truncate, others),
-        CSECCOMP_ON(SYS_unlink, others),
-        CSECCOMP_ON(SYS_unlinkat, others),
-        CSECCOMP_ON(SYS_rename, others),
-        CSECCOMP_ON(SYS_renameat, others),
-        CSECCOMP_ON(SYS_renameat2, others),
         CSECCOMP_ON_FLAGS(SYS_open, 1, writing, others),
         CSECCOMP_ON_FLAGS(SYS_openat, 2, writing, others),
         CSECCOMP_ON_FLAGS(SYS_msync, 2, waiting, others),
@@ -103,8 +96,6 @@ enum cseccomp_kind {
     CSECCOMP_OPEN_HOW,
     // ftruncate and truncate.
     CSECCOMP_TRUNCATE,
-    // unlink and rename, in all their forms.
-    CSECCOMP_REMOVE,
     // io_submit.
     CSECCOMP_SUBMIT,
     // io_uring_setup.
@@ -125,9 +116,6 @@ struct cseccomp_call {
     uint64_t flags;
     // The bytes of that range, or a file's new size.
     uint64_t length;
-    // The same as descriptor and address for the new name of a rename; the address is 0 for other calls.
-    int target_descriptor;
-    uint64_t target_address;
 };
 
 static inline enum cseccomp_kind cseccomp_kind_of(const struct seccomp_data *data) {
@@ -141,7 +129,6 @@ static inline enum cseccomp_kind cseccomp_kind_of(const struct seccomp_data *dat
     case SYS_open: case SYS_creat: case SYS_openat: return CSECCOMP_OPEN;
     case SYS_openat2: return CSECCOMP_OPEN_HOW;
     case SYS_ftruncate: case SYS_truncate: return CSECCOMP_TRUNCATE;
-    case SYS_unlink: case SYS_unlinkat: case SYS_rename: case SYS_renameat: case SYS_renameat2: return CSECCOMP_REMOVE;
     case SYS_io_submit: return CSECCOMP_SUBMIT;
     case SYS_io_uring_setup: return CSECCOMP_RING;
     default: return CSECCOMP_OTHER_SYNC;
@@ -154,22 +141,13 @@ static inline int cseccomp_next(int listener, struct cseccomp_call *call) {
     if (ioctl(listener, SECCOMP_IOCTL_NOTIF_RECV, &notice) != 0) return -1;
     const __u64 *given = notice.data.args;
     uint32_t number = (uint32_t)notice.data.nr;
-    *call = (struct cseccomp_call){notice.id, notice.pid, cseccomp_kind_of(&notice.data), (int)given[0], given[1], given[2], 0, -1, 0};
+    *call = (struct cseccomp_call){notice.id, notice.pid, cseccomp_kind_of(&notice.data), (int)given[0], given[1], given[2], 0};
     if (number == SYS_msync) {
         call->address = given[0];
         call->length = given[1];
     }
-    if (number == SYS_ftruncate || number == SYS_truncate) call->length = given[1];
     if (number == SYS_fsync || number == SYS_fdatasync) call->flags = number == SYS_fdatasync;
-    if (number == SYS_rename) call->target_address = given[1];
-    if (number == SYS_renameat || number == SYS_renameat2) {
-        call->target_descriptor = (int)given[2];
-        call->target_address = given[3];
-    }
-    if (number == SYS_unlink || number == SYS_rename) {
-        call->descriptor = -1;
-        call->address = given[0];
-    }
+    if (number == SYS_ftruncate || number == SYS_truncate) call->length = given[1];
     if (number == SYS_open || number == SYS_creat || number == SYS_truncate) {
         call->descriptor = -1;
         call->address = given[0];

@@ -33,31 +33,74 @@ final class SyncLedgerTests {
         try? String(contentsOfFile: "\(folder)/\(name)", encoding: .utf8)
     }
 
-    @Test(
-        "a rename needs a sync of its folder, unless the next sync commits the journal",
-        arguments: ["in place", "append", "fsync", "folder", "late folder"])
-    func unsyncedRename(next: String) throws {
-        try sync("aaaa", to: "log")
-        ledger?.renames.note(try write("table", to: "draft"), at: time)
-        if next == "folder" { ledger?.renames.noteSyncOfFolder() }
-        let text = next == "append" ? "bbbbb" : "bbbb"
-        ledger?.note(syncOf: try write(text, to: "log"), isDataOnly: next != "fsync", at: time)
-        if next == "late folder" { ledger?.renames.noteSyncOfFolder() }
-        ledger?.note(syncOf: try write(text, to: "log"), isDataOnly: true, at: time + 2_000_000_000)
-        #expect(ledger?.renames.unsynced == (next == "in place" ? "\(folder)/draft" : nil))
+    private func move(_ name: String, to other: String, byLink: Bool = false) {
+        let (source, target) = ("\(folder)/\(name)", "\(folder)/\(other)")
+        #expect(byLink ? link(source, target) + unlink(source) == 0 : rename(source, target) == 0)
+        ledger?.noteChangedNames(at: time)
     }
 
-    @Test("a removal is seen at the first sync after it, and only once")
-    func drops() throws {
+    private func syncData(_ text: String, to name: String, after nanoseconds: Int = 0) throws {
+        ledger?.note(syncOf: try write(text, to: name), isDataOnly: true, at: time + nanoseconds)
+    }
+
+    @Test(
+        "a new name needs a sync of its folder, unless the next sync commits the journal",
+        arguments: ["in place", "append", "fsync", "folder", "folder second", "folder third"], [false, true])
+    func unsyncedName(next: String, byLink: Bool) throws {
+        try sync("aaaa", to: "draft")
+        move("draft", to: "log", byLink: byLink)
+        if next == "folder" { ledger?.renames.noteSyncOfFolder() }
+        if next == "fsync" { try sync("aaaa", to: "log") }
+        let text = next == "append" ? "bbbbb" : "bbbb"
+        for place in ["folder second", "folder third", ""] {
+            try syncData(text, to: "log")
+            if next == place { ledger?.renames.noteSyncOfFolder() }
+        }
+        let isUnsynced = ["in place", "folder third"].contains(next)
+        #expect(ledger?.doubtOfRename(at: 0)?.contains("gave $DATA/log its name") == (isUnsynced ? true : nil))
+    }
+
+    @Test("another file's name has a moment to be synced or deleted", arguments: ["stays", "synced", "deleted"])
+    func otherName(fate: String) throws {
+        try sync("aaaa", to: "log")
+        try sync("table", to: "draft")
+        move("draft", to: "table")
+        for _ in 0..<3 { try syncData("bbbb", to: "log") }
+        if fate == "synced" { ledger?.renames.noteSyncOfFolder() }
+        if fate == "deleted" { unlink("\(folder)/table") }
+        ledger?.noteChangedNames(at: time)
+        try syncData("cccc", to: "log", after: 300_000_000)
+        #expect((ledger?.doubtOfRename(at: 0) != nil) == (fate == "stays"))
+    }
+
+    @Test("an unsynced file must not replace the log, but a link to one may", arguments: [false, true])
+    func replacedLog(isLink: Bool) throws {
         let text = String(repeating: "x", count: 2_000)
-        var drops = Drops()
-        for name in ["gone", "stays"] { drops.note(removalOf: try write(text, to: name), at: time) }
-        drops.note(try write(text, to: "trimmed"), cutTo: 1_000)
-        drops.note(try write(text, to: "torn"), cutTo: 1_990)
-        #expect(drops.take(at: time).map { [$0.file.path: $0.isTrim] } == [["\(folder)/trimmed": true]])
-        try FileManager.default.removeItem(atPath: "\(folder)/gone")
-        #expect(drops.take(at: time).map { [$0.file.path: $0.isTrim] } == [["\(folder)/gone": false]])
-        #expect(drops.take(at: time).isEmpty)
+        symlink("log", "\(folder)/current")
+        try sync(text, to: "log", times: 8)
+        try write(text, to: "draft")
+        symlink("draft", "\(folder)/next")
+        move(isLink ? "next" : "draft", to: isLink ? "current" : "log")
+        #expect(ledger?.doubtOfRename(at: 0)?.contains("replaced $DATA/log") == (isLink ? nil : true))
+    }
+
+    @Test("a removal is seen once, also in a new folder, and when that folder moves")
+    func drops() throws {
+        func dropped() -> [String] {
+            ledger?.noteChangedNames(at: time)
+            return (ledger?.drops.take() ?? []).map { String($0.file.path.dropFirst(folder.count)) }
+        }
+        mkdir("\(folder)/new", 0o700)
+        #expect(dropped() == [])
+        for name in ["new/first", "new/second"] { try sync(String(repeating: "x", count: 2_000), to: name) }
+        try sync("small", to: "new/lock")
+        for name in ["first", "lock"] { unlink("\(folder)/new/\(name)") }
+        #expect(dropped() == ["/new/first"])
+        move("new", to: "old")
+        #expect(dropped() == ["/new/second"])
+        unlink("\(folder)/old/second")
+        #expect(dropped() == ["/old/second"])
+        #expect(dropped() == [])
     }
 
     /// Returns what stands against a pass.

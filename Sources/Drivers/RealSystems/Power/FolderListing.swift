@@ -20,6 +20,8 @@ struct FolderListing: Sendable {
     private(set) var names: [String: FolderImage.FileID] = [:]
     /// The regular files, with their paths within the folder.
     private(set) var files: [FolderImage.FileID: (path: String, stamp: Stamp)] = [:]
+    /// The paths of the folders; that of its own is empty.
+    private(set) var folders: [String] = []
 
     init() {}
 
@@ -37,6 +39,7 @@ struct FolderListing: Sendable {
 
     mutating func add(_ path: String, _ facts: stat) {
         names[path] = FolderImage.FileID(facts)
+        if facts.st_mode & S_IFMT == S_IFDIR { folders.append(path) }
         if facts.st_mode & S_IFMT == S_IFREG { files[FolderImage.FileID(facts)] = (path, Stamp(facts)) }
     }
 

@@ -72,27 +72,15 @@ extension HeldCall {
 
     /// The real path of the regular file that it opens or creates; nil for anything else.
     var openedFile: String? {
-        guard let path = path(at: facts.address, from: facts.descriptor) else { return nil }
+        guard let bytes = memory(at: facts.address, count: Int(PATH_MAX)) else { return nil }
+        let given = String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
+        guard !WritableFiles.isKernels(given) else { return nil }
+        let start = given.hasPrefix("/") ? "root" : facts.descriptor < 0 ? "cwd/" : "fd/\(facts.descriptor)/"
+        let path = "/proc/\(facts.thread)/\(start)\(given)"
         var found = stat()
         if stat(path, &found) == 0, found.st_mode & S_IFMT != S_IFREG { return nil }
         let slash = path.lastIndex(of: "/") ?? path.startIndex
         return Self.resolved(path) ?? Self.resolved(String(path[...slash])).map { $0 + path[slash...] }
-    }
-
-    /// The real paths of what it deletes or moves, and of what it replaces.
-    var removedPaths: (source: String?, target: String?) {
-        let source = path(at: facts.address, from: facts.descriptor)
-        let target = facts.target_address == 0 ? nil : path(at: facts.target_address, from: facts.target_descriptor)
-        return (source.flatMap(Self.resolved), target.flatMap(Self.resolved))
-    }
-
-    /// One of its paths, as this process can reach it.
-    private func path(at address: UInt64, from descriptor: Int32) -> String? {
-        guard let bytes = memory(at: address, count: Int(PATH_MAX)) else { return nil }
-        let given = String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
-        guard !WritableFiles.isKernels(given) else { return nil }
-        let start = given.hasPrefix("/") ? "root" : descriptor < 0 ? "cwd/" : "fd/\(descriptor)/"
-        return "/proc/\(facts.thread)/\(start)\(given)"
     }
 
     /// Unlike `realpath`, this follows a link of /proc into another mount namespace.

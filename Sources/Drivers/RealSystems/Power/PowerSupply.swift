@@ -255,7 +255,7 @@ final class PowerSupply: CallWatcher {
         var isTaken = false
         state.update { state in
             switch call.facts.kind {
-            case CSECCOMP_CONNECT, CSECCOMP_BIND, CSECCOMP_TRUNCATE, CSECCOMP_REMOVE: break
+            case CSECCOMP_CONNECT, CSECCOMP_BIND, CSECCOMP_TRUNCATE: break
             case CSECCOMP_FOREIGN: state.foreigners.insert(call.member)
             case CSECCOMP_RING:
                 state.hasDeniedRing = true
@@ -272,6 +272,7 @@ final class PowerSupply: CallWatcher {
     private func holdsAtGate(_ call: HeldCall) -> Bool {
         var isHeld = false
         ledgers[call.member].update { ledger in
+            ledger?.noteChangedNames(at: SyncLedger.now)
             gate.update { isHeld = $0.holds(call, after: &ledger) }
         }
         if isHeld, call.facts.kind == CSECCOMP_FSYNC, let file = SeenFile(at: call.descriptorLink) {

@@ -1,6 +1,4 @@
-import UserText
-
-/// Finds a rename that a member never syncs, although later syncs don't make it durable either.
+/// Finds a new name of a synced file that a member relies on before it is durable.
 ///
 /// An image has the names of its latest sync. So have ext4, XFS and Btrfs, if that sync has changed a file's size or
 /// blocks. But `fdatasync` after a write in place commits no journal. That depends on the disk's state, so undoing the
@@ -11,26 +9,30 @@ struct Renames: Sendable {
         let path: String
         let time: Int
         var isCommitted = false
-        /// Whether a sync in place has come before its commit.
-        var isOvertaken = false
+        /// The syncs in place before its commit: all, and those of its own file.
+        var overtaking = 0
+        var ownSyncs = 0
     }
 
-    /// Other threads may sync between a rename and the sync of its folder.
-    private static let graceNanoseconds = 1_000_000_000
+    /// Other threads may sync other files between a rename and the sync of its folder.
+    private static let graceNanoseconds = 200_000_000
 
     private var open: [Rename] = []
-    /// The former path of the first such file.
+    /// The path of the first such file.
     private(set) var unsynced: String?
     /// The path of a log that an unsynced file has replaced. Other members hide that, unless they do it at the same time.
     var replacedLog: String?
 
-    /// Takes a file with synced data that is about to move.
+    /// Takes a file with synced data under its new name.
     ///
     /// - Parameter time: in nanoseconds since 1970.
     mutating func note(_ file: SeenFile, at time: Int) {
         guard unsynced == nil, open.count < 64 else { return }
         open.append(Rename(file: file.identity, path: file.path, time: time))
     }
+
+    /// Nothing relies on a name that is gone again.
+    mutating func forget(_ path: String) { open.removeAll { $0.path == path } }
 
     mutating func noteSyncOfFolder() { open = [] }
 
@@ -43,23 +45,13 @@ struct Renames: Sendable {
         guard earlier?.stamp != file.stamp else { return }
         let isInPlace = isDataOnly && earlier?.stamp.size == file.stamp.size && earlier?.bytes == file.bytes
         for place in open.indices where !open[place].isCommitted {
-            if isInPlace { open[place].isOvertaken = true } else { open[place].isCommitted = true }
+            open[place].isCommitted = !isInPlace
+            if isInPlace { open[place].overtaking += 1 }
+            if isInPlace, open[place].file == file.identity { open[place].ownSyncs += 1 }
         }
-        open.removeAll { !$0.isOvertaken }
-        unsynced = unsynced ?? open.first { time > $0.time + Self.graceNanoseconds }?.path
-    }
-}
-
-extension SyncLedger {
-    /// Why a member's renames stand against a pass; nil if they don't.
-    func doubtOfRename(at member: Int) -> String? {
-        func name(_ path: String) -> String { Printable.line("$DATA" + path.dropFirst(folder.count)) }
-        if let log = renames.replacedLog {
-            return
-                "node \(member) replaced \(name(log)) with a file that it hadn't synced, though no read has shown a loss"
-        }
-        return renames.unsynced.map {
-            "node \(member) renamed \(name($0)) without a sync of its folder, so a real loss of power may undo that rename"
-        }
+        open.removeAll { $0.overtaking == 0 }
+        // A store may sync the file first, then its folder, and answer after both.
+        let relied = open.first { $0.ownSyncs > 1 || ($0.overtaking > 1 && time > $0.time + Self.graceNanoseconds) }
+        unsynced = unsynced ?? relied?.path
     }
 }

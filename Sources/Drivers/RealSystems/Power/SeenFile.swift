@@ -34,6 +34,13 @@ struct SeenFile: Sendable {
         guard stat(path, &facts) == 0, FolderImage.FileID(facts) == identity.id else { return nil }
     }
 
+    /// Nil if the path is a link, or names no regular file.
+    init?(named path: String) {
+        var facts = stat()
+        guard lstat(path, &facts) == 0, facts.st_mode & S_IFMT == S_IFREG else { return nil }
+        self.init(path, facts)
+    }
+
     /// The files of a folder, the smallest first.
     static func all(in folder: String) -> [SeenFile] {
         FolderListing(of: folder).files.values.compactMap { SeenFile(at: folder + $0.path) }

@@ -52,7 +52,7 @@ struct SyncGate: Sendable {
     /// - Parameter ledger: that of the call's member, before it has taken the call.
     mutating func holds(_ call: HeldCall, after ledger: inout SyncLedger?) -> Bool {
         let member = call.member
-        let drops = ledger?.drops.take(at: SyncLedger.now) ?? []
+        let drops = ledger?.drops.take() ?? []
         if let ledger, isWatching, calls[member] == nil, isDue(call, drops, after: ledger) { close(for: [member]) }
         calls[member]?.append(call)
         if calls[member] == nil { passedSyncs += 1 }

@@ -17,7 +17,6 @@ extension SyncLedger {
         case CSECCOMP_SYNCED_WRITE: noteSyncedWrite(call)
         case CSECCOMP_OPEN, CSECCOMP_OPEN_HOW: noteOpen(call, at: now)
         case CSECCOMP_TRUNCATE: noteTruncation(call, at: now)
-        case CSECCOMP_REMOVE: noteRemoval(call, at: now)
         default: break
         }
         guard synchronous.count > Self.mostFiles else { return }
@@ -27,7 +26,8 @@ extension SyncLedger {
 
     private mutating func noteFileSync(_ call: HeldCall, at now: Int) {
         if let file = SeenFile(at: call.descriptorLink) {
-            return note(syncOf: file, isDataOnly: call.facts.flags == 1, at: now)
+            note(syncOf: file, isDataOnly: call.facts.flags == 1, at: now)
+            return place(file, behind: call.descriptorLink)
         }
         // Otherwise it syncs a folder.
         renames.noteSyncOfFolder()
@@ -36,7 +36,21 @@ extension SyncLedger {
 
     private mutating func noteMemorySync(_ call: HeldCall, at now: Int) {
         guard let parts = call.mappedParts else { return noteSyncOfAll(at: now) }
-        for (file, range) in parts { note(syncOf: file, ranges: [range], isDataOnly: true, at: now) }
+        for (file, range) in parts {
+            note(syncOf: file, ranges: [range], isDataOnly: true, at: now)
+            place(file, behind: nil)
+        }
+    }
+
+    /// Places a file that was reached through /proc.
+    ///
+    /// - Parameter link: that of its descriptor; nil if its path leads through a thread's root.
+    private mutating func place(_ file: SeenFile, behind link: String?) {
+        let path =
+            link.map(AtomicFile.linkTarget)
+            ?? file.path.firstRange(of: folder).map { String(file.path[$0.lowerBound...]) }
+        guard let named = path.flatMap(SeenFile.init(named:)), named.identity == file.identity else { return }
+        place(named)
     }
 
     private mutating func noteSyncedWrite(_ call: HeldCall) {
@@ -46,43 +60,21 @@ extension SyncLedger {
 
     private mutating func noteTruncation(_ call: HeldCall, at now: Int) {
         let path = call.facts.descriptor < 0 ? call.openedFile : call.descriptorLink
-        guard let file = path.flatMap(SeenFile.init) else { return }
+        guard let file = path.flatMap(SeenFile.init(at:)) else { return }
         let size = Int(clamping: call.facts.length)
         note(trimOf: file, to: size, at: now)
         truncations.note(file, to: size, byOpening: false)
         let real = call.facts.descriptor < 0 ? path : AtomicFile.linkTarget(call.descriptorLink)
-        if let named = real.flatMap(SeenFile.init), named.path.hasPrefix(folder + "/") {
+        if let named = real.flatMap(SeenFile.init(at:)), named.path.hasPrefix(folder + "/") {
             drops.note(named, cutTo: size)
         }
-    }
-
-    private mutating func noteRemoval(_ call: HeldCall, at now: Int) {
-        let (source, target) = call.removedPaths
-        let isRename = call.facts.target_address != 0
-        let moved = files(at: source, withFolders: isRename)
-        let replaced = files(at: target, withFolders: false)
-        for file in moved + replaced { drops.note(removalOf: file, at: now) }
-        if let log = replaced.first, isLog(log.identity), let draft = moved.first, isUnsynced(draft) {
-            renames.replacedLog = log.path
-        }
-        if isRename, let synced = moved.first(where: wasSynced) { renames.note(synced, at: now) }
-    }
-
-    private func isUnsynced(_ file: SeenFile) -> Bool {
-        file.stamp.size > FolderImage.sectorBytes && remains(of: file) == .nothing
-    }
-
-    /// - Parameter withFolders: whether a folder stands for its files.
-    private func files(at path: String?, withFolders: Bool) -> [SeenFile] {
-        guard let path, path.hasPrefix(folder + "/") else { return [] }
-        return SeenFile(at: path).map { [$0] } ?? (withFolders ? SeenFile.all(in: path) : [])
     }
 
     private mutating func noteOpen(_ call: HeldCall, at now: Int) {
         let flags = call.openFlags ?? O_WRONLY | O_DSYNC
         guard flags & O_ACCMODE != O_RDONLY else { return }
         if flags & O_DSYNC == 0 {
-            let file = call.openedFile.flatMap(SeenFile.init)
+            let file = call.openedFile.flatMap(SeenFile.init(at:))
             synchronous.notePlainOpen(of: file)
             guard let file, flags & O_TRUNC != 0 else { return }
             truncations.note(file, to: 0, byOpening: true)

@@ -39,6 +39,9 @@ struct SyncLedger: Sendable {
     var truncations = Truncations()
     var drops = Drops()
     var renames = Renames()
+    let names: NameWatch
+    /// By path, the files that were synced or adopted, as they were then.
+    var placed: [String: SeenFile] = [:]
     /// Why syncs may have gone unseen; nil if none has.
     var blindness: String?
     /// An image may share the copies, which must then stay as they are.
@@ -52,6 +55,7 @@ struct SyncLedger: Sendable {
 
     init(of folder: String, since start: Int) {
         self.folder = folder
+        names = NameWatch(of: folder)
         copies = SyncedCopies(of: folder)
         wholeTime = start
     }
@@ -67,6 +71,7 @@ struct SyncLedger: Sendable {
         for _ in 0..<3 {
             guard let file = SeenFile(at: path) else { return }
             entries[file.identity] = Entry(stamp: file.stamp, bytes: file.bytes, firstChangeTime: file.changeTime)
+            place(file)
             guard blindness == nil, !synchronous.contains(file) else { return }
             copies.save(file)
             if copies.path(of: file.identity) != nil { return }
@@ -106,6 +111,8 @@ struct SyncLedger: Sendable {
         for file in files { take(file, ranges: nil, at: time) }
     }
 
+    func isKnown(_ file: SeenFile) -> Bool { entries[file.identity] != nil }
+
     func wasSynced(_ file: SeenFile) -> Bool { entries[file.identity]?.syncs ?? 0 > 0 }
 
     func isNew(_ file: SeenFile) -> Bool { entries[file.identity] == nil && file.identity.birth > wholeTime }
@@ -122,6 +129,7 @@ struct SyncLedger: Sendable {
         entry.stamp = file.stamp
         entry.bytes = file.bytes
         entries[file.identity] = entry
+        place(file)
         guard makesCopies, blindness == nil, !isLog(file.identity) else { return copies.remove(file.identity) }
         if mayMatch, copies.matches(file) { return }
         guard copies.spend(bytes: file.bytes, at: time) else { return copies.remove(file.identity) }

@@ -89,7 +89,7 @@ struct UnfinishedWriteTests {
             OwnSystem.smallStore("preallocated.py", way: way, nodes: 1),
             "--timeout 20s --fault 'served+1s power-off all for 10ms'")
         let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
-        #expect(way == "sound" ? verdict.isCorrect : verdict.reason?.contains("renamed $DATA/draft") == true)
+        #expect(way == "sound" ? verdict.isCorrect : verdict.reason?.contains("gave $DATA/log its name") == true)
     }
 
     @Test("a lock is staked that was released before", arguments: Tier.sample(1, of: ["power-off all", "kill 0"]))
