@@ -11,6 +11,8 @@ struct RingSurveyTests {
         private let process: Int
         private var members: [(name: String, salt: Int)] = []
         private var removed: [(name: String, salt: Int)] = []
+        /// Where each member was put. A removal doesn't renumber the others.
+        private var places: [String: Int] = [:]
 
         init(_ flaw: String, process: Int) {
             self.flaw = flaw
@@ -21,12 +23,17 @@ struct RingSurveyTests {
             if flaw == "revives" { members += removed }
             if flaw == "deaf", !removed.isEmpty { return }
             if flaw == "substring", members.contains(where: { $0.name.contains(node) }) { return }
-            if flaw == "tombstones", removed.contains(where: { $0.name == node }) { return }
+            if flaw == "tombstones", removed.first?.name == node { return }
+            places[node] = members.count
             members.append((node, flaw == "order" ? members.count : flaw == "salted" ? process : 0))
         }
 
         func remove(_ node: String) -> Bool {
             removed += members.filter { $0.name == node }
+            if flaw == "stale-places", let place = places[node] {
+                members.remove(at: min(place, members.count - 1))
+                return true
+            }
             if flaw == "prefix" { members.removeAll { $0.name.hasPrefix(node) } }
             if flaw != "sticky" { members.removeAll { $0.name == node } }
             return true
@@ -51,7 +58,7 @@ struct RingSurveyTests {
             ("revives", "deterministic", "membership"), ("tombstones", "consistent", "updateEqualsRebuild"),
             ("tombstones", "minimal", "membership"), ("deaf", "minimal", "membership"),
             ("prefix", "minimal", "monotoneOnRemove"), ("sticky", "consistent", "membership"),
-            ("substring", "minimal", "membership"),
+            ("substring", "minimal", "membership"), ("stale-places", "deterministic", "membership"),
         ] as [(String, String, String?)])
     func verdict(flaw: String, promise: String, property: String?) throws {
         var survey = RingSurvey(nodes: 4, keys: 1_000, seed: 1)

@@ -19,6 +19,10 @@ struct RingSurvey {
     /// The most keys by which two processes are compared.
     private static let comparedKeys = 50_000
 
+    /// The nodes that leave, and then join, in each round of a long series of changes.
+    private static let churnRounds = [2, 3, 1, 3]
+    private static let churnKeys = 2_000
+
     private let keys: [String]
     /// The first nodes, and then the one that joins.
     private let names: [String]
@@ -96,6 +100,7 @@ struct RingSurvey {
             compare("updateEqualsRebuild", grown, restored, "after a node had left and come back to one, two processes")
         }
         let gainOfLookalike = try judgeLookalikes(promise, in: ring(of:))
+        try judgeChurn(promise, seed: seed, in: ring(of:))
         let gains = [(grown, newcomer), (regrown, newcomer), (restored, leaver)].map { owners, joiner in
             owners.ids.count { $0 == ids[joiner] }
         }
@@ -131,10 +136,52 @@ struct RingSurvey {
         return gain
     }
 
-    private mutating func owners(in ring: any NamedRing, among members: [String], isSample: Bool = false) throws
-        -> PlacementOwners
+    /// A change may damage a ring's own tables, which shows only in a later one.
+    private mutating func judgeChurn(_ promise: Promise, seed: UInt64, in ring: ([String]) throws -> any NamedRing)
+        throws
     {
-        let asked = keys.prefix(isSample ? Self.comparedKeys : keys.count)
+        var random = SeededGenerator(seed: seed)
+        var members = Array(names.prefix(4) + lookalikes.dropLast())
+        let changing = try ring(members)
+        var latest = try owners(in: changing, among: members, isSample: true, most: Self.churnKeys)
+        func judgeChange(_ property: String, _ event: String, _ moves: (PlacementOwners) -> PlacementMoves) throws {
+            let present = try owners(in: changing, among: members, isSample: true, most: Self.churnKeys)
+            let count = present.ids.count
+            if promise != .deterministic {
+                judge(property, moves(present).disruption(keys: count), when: "\(event) after other changes", of: count)
+            }
+            latest = present
+        }
+        for count in Self.churnRounds {
+            var gone: [String] = []
+            for _ in 0..<count {
+                let choices = [members[Int(random.below(UInt64(members.count - 1)))], members[members.count - 1]]
+                guard let leaver = try choices.first(where: changing.remove) else { return }
+                members.removeAll { $0 == leaver }
+                gone.append(leaver)
+                let (earlier, leavers) = (latest, [ids[leaver]].compactMap(\.self))
+                try judgeChange("monotoneOnRemove", "\(leaver) left") {
+                    PlacementMoves(from: earlier, to: $0, leavers: leavers)
+                }
+            }
+            for joiner in gone {
+                try changing.add(joiner)
+                members.append(joiner)
+                let (earlier, gainer) = (latest, ids[joiner])
+                try judgeChange("monotoneOnAdd", "\(joiner) joined") {
+                    PlacementMoves(from: earlier, to: $0, gainer: gainer)
+                }
+            }
+        }
+        guard promise == .consistent else { return }
+        let rebuilt = try owners(in: try ring(members), among: members, isSample: true, most: Self.churnKeys)
+        compare("updateEqualsRebuild", latest, rebuilt, "after many changes in one, two processes with the same nodes")
+    }
+
+    private mutating func owners(
+        in ring: any NamedRing, among members: [String], isSample: Bool = false, most: Int = comparedKeys
+    ) throws -> PlacementOwners {
+        let asked = keys.prefix(isSample ? most : keys.count)
         let known = Dictionary(uniqueKeysWithValues: zip(members, members.compactMap { ids[$0] }))
         var found: [PlacementNodeID] = []
         for start in stride(from: 0, to: asked.count, by: Self.batch) {
