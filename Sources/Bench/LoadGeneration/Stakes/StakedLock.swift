@@ -45,6 +45,9 @@ final class StakedLock {
     /// A lock that has been held and released, for the first attempt.
     var usedLock: UInt16?
     private var release: Release?
+    /// How long before the lease's end the rival asks for it at the latest, and when that is.
+    var marginNanoseconds: UInt64
+    private(set) var challengeTime: UInt64 = 0
     /// Counts up with each attempt, since a fault may have cut a client off.
     var client = 0
     /// The clients that ask for it as soon as it is held.
@@ -65,6 +68,7 @@ final class StakedLock {
         self.timeout = timeout
         self.requests = requests
         began = now
+        marginNanoseconds = lease - lease / 5 * 3
     }
 
     var isWanted: Bool { state == .wanted }
@@ -110,7 +114,8 @@ final class StakedLock {
             state = .held
             release = granted
             addRivals(firstRivals)
-            requests.setAlarm(max(now, sent + lease / 5 * 3)) { self.challenge(at: $0) }
+            challengeTime = max(now, sent + lease - marginNanoseconds)
+            requests.setAlarm(challengeTime) { self.challenge(at: $0) }
             requests.setAlarm(max(now, sent + lease)) { _ in self.expire() }
             onGrant(used == nil ? requests.marker(lock) : nil)
         }

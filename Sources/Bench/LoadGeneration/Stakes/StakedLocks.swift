@@ -12,6 +12,9 @@ final class StakedLocks: Stakes {
     private static let wait = (first: UInt64.seconds(2), later: UInt64.milliseconds(250))
     /// How long after the load the servers may take to grant a lock. A node that rejoins may cause an election.
     private static let settlingNanoseconds = UInt64.seconds(7)
+    /// How long the rival waits after the load for a lease to run, once in a trial.
+    private static let longestAging = UInt64.seconds(9)
+    private static let leastMargin = UInt64.milliseconds(1_500)
     private static let lookNanoseconds = UInt64.milliseconds(5)
 
     private let plan: PlannedTrial
@@ -37,6 +40,7 @@ final class StakedLocks: Stakes {
     /// Whether the earlier locks have been tested since the latest fault, so that the servers should be up.
     private var areEarlierTested = false
     private var latestFault: Int?
+    private var hasAged = false
 
     init(_ plan: PlannedTrial, _ requests: StakedLock.Requests, rivals: [Int] = []) {
         self.plan = plan
@@ -199,7 +203,9 @@ final class StakedLocks: Stakes {
     private func newLock(at now: UInt64) -> StakedLock? {
         guard let slot = freeSlot else { return nil }
         let lease = plan.workload.leaseNanoseconds
-        return StakedLock(slot: slot, lease: lease, timeout: plan.timeoutNanoseconds, requests, at: now)
+        let lock = StakedLock(slot: slot, lease: lease, timeout: plan.timeoutNanoseconds, requests, at: now)
+        if testsWholeLease { lock.marginNanoseconds = min(lock.marginNanoseconds, Self.leastMargin) }
+        return lock
     }
 
     private var freeSlot: Int? {
@@ -208,6 +214,21 @@ final class StakedLocks: Stakes {
     }
 
     func settle(at now: UInt64, then done: @escaping () -> Void) {
+        let due = hasAged ? now : timeOfAge(at: now)
+        hasAged = true
+        guard due > now else { return challengeAll(at: now, then: done) }
+        requests.setAlarm(due) { [self] in challengeAll(at: $0, then: done) }
+    }
+
+    /// A user's server may restore a lock after a restart, but with too little of its lease.
+    private var testsWholeLease: Bool { plan.isUsersOwn && plan.faults.contains { $0.form?.isRestart == true } }
+
+    private func timeOfAge(at now: UInt64) -> UInt64 {
+        guard testsWholeLease else { return now }
+        return min(all.filter(\.isHeld).map(\.challengeTime).max() ?? now, now + Self.longestAging)
+    }
+
+    private func challengeAll(at now: UInt64, then done: @escaping () -> Void) {
         let end = now + plan.pace.timeout(Self.settlingNanoseconds)
         for lock in all + early { lock.settle(at: now, until: end) }
         wait(at: now, until: end + plan.drainNanoseconds, then: done)

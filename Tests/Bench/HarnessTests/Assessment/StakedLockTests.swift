@@ -135,6 +135,25 @@ struct StakedLockTests {
         #expect(StakedLocks.rivals(in: plan, among: 16).sorted() == [0, 1, 2, 3, 5])
     }
 
+    @Test("after a restart of a user's server, the rival waits for the lease to run")
+    func shortenedLease() throws {
+        let server = Server()
+        var plan = try RecordExamples.plan()
+        plan.systemFile = "mine.yaml"
+        plan.workload.leaseNanoseconds = .seconds(10)
+        plan.faults = try ["0s kill 0", "1s restart 0"].map(TimedFault.init(parsing:))
+        let stakes = StakedLocks(plan, server.requests)
+        stakes.place(before: 0, at: 0)
+        server.run(until: .milliseconds(20))
+        stakes.noteStrike(at: server.now)
+        server.run(until: .seconds(3))
+        stakes.settle(at: server.now) {}
+        server.run(until: .seconds(8))
+        server.locked = []
+        server.run(until: .seconds(10))
+        #expect(server.overlaps > 0)
+    }
+
     @Test("a lease that ends during a later fault hasn't tested the earlier one")
     func laterFault() throws {
         let server = Server()
