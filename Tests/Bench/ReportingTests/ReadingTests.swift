@@ -138,9 +138,9 @@ struct ReadingTests {
         #expect(
             [Fixtures.partitioned].sentences == [
                 "After a client and node 2 were cut off from the rest, on the side with most nodes, with raft (violated, "
-                    + "generator-limited), the longest time without service was 12.0 ms; on the other side, the longest "
-                    + "time without service was 1.00 s; the number of failed operations was 1,001. The verdict is "
-                    + "violated (linearizable)."
+                    + "generator-limited), the longest time without service was 12.0 ms; on the cut-off side, the "
+                    + "longest time without service was 1.00 s; the number of failed operations was 1,001. The "
+                    + "verdict is violated (linearizable)."
             ])
     }
 

@@ -69,7 +69,7 @@ extension Figure {
         .with { $0.isLowerBound = { outage($0.record)?.isLowerBound == true } }
     }
 
-    static let minorityOutage = outages("on the other side", "on the other side, the longest time without service") {
+    static let minorityOutage = outages("on the other side", "on the cut-off side, the longest time without service") {
         FirstFault($0)?.minorityOutage
     }.with { ($0.priority, $0.heading) = (2, "cut-off side waits") }
 

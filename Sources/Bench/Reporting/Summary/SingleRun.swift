@@ -88,8 +88,8 @@ struct SingleRun {
             whole > OutageRecord.noteworthyNanoseconds
             ? " The longest time without any service was \(HumanUnits.duration(Double(whole)))." : ""
         if let partial = partialOutage {
-            return "Those operations \(partial.hasFailures ? "kept failing" : "got no answer") while others succeeded."
-                + silence
+            let fate = partial.hasFailures ? "failed or waited" : "got no answer"
+            return "Those operations \(fate) while others succeeded." + silence
         }
         guard let kind = outages.max(by: { $0.nanoseconds < $1.nanoseconds })?.kind else {
             return nil
@@ -127,6 +127,10 @@ struct SingleRun {
         let isNamed = partialOutage.map { $0.nanoseconds == hold.outage.nanoseconds } ?? true
         let outage = isNamed ? "that outage" : "the longest time without any service"
         let time = HumanUnits.duration(Double(hold.nanoseconds))
+        if hold.nanoseconds >= hold.outage.nanoseconds, let own = hold.outageOfLoss {
+            return " All of \(outage) came before the loss, while coordbench held syncs back. "
+                + "Service returned \(HumanUnits.duration(Double(own))) after the loss."
+        }
         return " Of \(outage), \(time) came before the loss, while coordbench held syncs back."
     }
 

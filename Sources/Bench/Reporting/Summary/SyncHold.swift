@@ -4,6 +4,8 @@ import Records
 struct SyncHold {
     let nanoseconds: UInt64
     let outage: OutageRecord
+    /// The longest time from a loss of power until service returned.
+    let outageOfLoss: UInt64?
 
     /// Nil if the outage has no such part.
     ///
@@ -17,6 +19,12 @@ struct SyncHold {
         guard !record.plan.runsInSimulator, let part = parts.max(), part > 0 else { return nil }
         nanoseconds = part
         outage = longest
+        let losses = record.faults.filter { $0.form?.powerLoss != nil }.compactMap(\.happenedAfterNanoseconds)
+        let returns = losses.flatMap { loss in
+            all.filter { $0.end == .served && $0.fromNanoseconds <= loss && loss < $0.toNanoseconds }
+                .map { $0.toNanoseconds - loss }
+        }
+        outageOfLoss = returns.max()
     }
 
     /// Says why these rows' outages can't be ranked; nil if no hold is a tenth of its outage.
@@ -25,11 +33,13 @@ struct SyncHold {
             let own = row.records.compactMap { SyncHold(in: $0, partialOutage: $0.partialOutage) }
             return own.max { $0.nanoseconds < $1.nanoseconds }.map { (row, $0) }
         }
-        guard rows.count > 1, let (row, hold) = holds.max(by: { $0.hold.nanoseconds < $1.hold.nanoseconds }),
-            holds.contains(where: { 10 * $0.hold.nanoseconds > $0.hold.outage.nanoseconds })
-        else { return nil }
+        guard rows.count > 1, holds.contains(where: { 10 * $0.hold.nanoseconds > $0.hold.outage.nanoseconds }) else {
+            return nil
+        }
+        let longest = holds.sorted { $0.hold.nanoseconds > $1.hold.nanoseconds }.prefix(3)
+        let times = longest.map { "\(HumanUnits.duration(Double($0.hold.nanoseconds))) with \(labels.list([$0.row]))" }
         return
             "These times can't be ranked. They include the time in which coordbench held syncs back before the loss: "
-            + "\(HumanUnits.duration(Double(hold.nanoseconds))) with \(labels.list([row]))."
+            + "\(times.joined(separator: ", "))."
     }
 }

@@ -65,7 +65,7 @@ extension ManagedCluster {
             try requireRunning()
         } while !patience.isOver
         throw DeploymentError(
-            describe(member, "wasn't ready \(timeLimit), because '\(key)' kept failing")
+            describe(member, "wasn't ready \(timeLimit), because '\(key)' didn't succeed")
                 + "\n  the command under \(key): \(trouble ?? "")")
     }
 

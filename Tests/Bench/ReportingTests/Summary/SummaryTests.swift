@@ -32,7 +32,8 @@ struct SummaryTests {
                 }
         }
         let board = try #require(records.boards.first)
-        #expect(board.conclusion.hasSuffix("before the loss: 400 ms with always.") == (milliseconds == 400))
+        let holds = "before the loss: 400 ms with always, 1.00 ms with everysec."
+        #expect(board.conclusion.hasSuffix(holds) == (milliseconds == 400))
     }
 
     @Test(
