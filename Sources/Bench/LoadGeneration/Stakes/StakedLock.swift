@@ -28,6 +28,8 @@ final class StakedLock {
     private static let leastWaitNanoseconds = UInt64.milliseconds(100)
     /// Holds that only touch don't overlap, so a rival's lasts a moment.
     private static let holdNanoseconds = UInt64.milliseconds(1)
+    /// What is left of a lease when a holder that waits for its end releases it.
+    private static let lastMomentNanoseconds = UInt64.milliseconds(20)
     /// The holder and the late rival of each slot have the numbers below.
     private static let firstEarlyUser = 2 * StakedLocks.mostAtOnce
     /// The number of users that all staked locks may have on one client.
@@ -48,6 +50,9 @@ final class StakedLock {
     /// How long before the lease's end the rival asks for it at the latest, and when that is.
     var marginNanoseconds: UInt64
     private(set) var challengeTime: UInt64 = 0
+    /// Whether a rival that asks that late goes on until the lease ends.
+    var isTestedToEnd = false
+    private var leaseEnd: UInt64 = 0
     /// Counts up with each attempt, since a fault may have cut a client off.
     var client = 0
     /// The clients that ask for it as soon as it is held.
@@ -114,9 +119,10 @@ final class StakedLock {
             state = .held
             release = granted
             addRivals(firstRivals)
-            challengeTime = max(now, sent + lease - marginNanoseconds)
+            leaseEnd = sent + lease
+            challengeTime = max(now, leaseEnd - marginNanoseconds)
             requests.setAlarm(challengeTime) { self.challenge(at: $0) }
-            requests.setAlarm(max(now, sent + lease)) { _ in self.expire() }
+            requests.setAlarm(max(now, leaseEnd)) { _ in self.expire() }
             onGrant(used == nil ? requests.marker(lock) : nil)
         }
     }
@@ -164,7 +170,12 @@ final class StakedLock {
             }
         }
         let wait = min(Self.leastWaitNanoseconds + 4 * grantNanoseconds, timeout / 2)
-        requests.setAlarm(sent + wait) { _ in if isWaiting { self.end(isTested: true) } }
+        requests.setAlarm(sent + wait) { [self] now in
+            guard isWaiting else { return }
+            let isLate = isTestedToEnd && now >= challengeTime
+            guard isLate, now + Self.lastMomentNanoseconds < leaseEnd else { return end(isTested: true) }
+            requests.setAlarm(leaseEnd - Self.lastMomentNanoseconds) { _ in self.end(isTested: true) }
+        }
     }
 
     private func tryAgain(after now: UInt64) {

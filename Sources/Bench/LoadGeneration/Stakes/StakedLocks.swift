@@ -204,7 +204,10 @@ final class StakedLocks: Stakes {
         guard let slot = freeSlot else { return nil }
         let lease = plan.workload.leaseNanoseconds
         let lock = StakedLock(slot: slot, lease: lease, timeout: plan.timeoutNanoseconds, requests, at: now)
-        if testsWholeLease { lock.marginNanoseconds = min(lock.marginNanoseconds, Self.leastMargin) }
+        if testsWholeLease {
+            lock.marginNanoseconds = min(lock.marginNanoseconds, Self.leastMargin)
+            lock.isTestedToEnd = true
+        }
         return lock
     }
 

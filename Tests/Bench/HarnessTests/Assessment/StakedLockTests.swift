@@ -135,8 +135,8 @@ struct StakedLockTests {
         #expect(StakedLocks.rivals(in: plan, among: 16).sorted() == [0, 1, 2, 3, 5])
     }
 
-    @Test("after a restart of a user's server, the rival waits for the lease to run")
-    func shortenedLease() throws {
+    @Test("after a restart of a user's server, the rival waits for the lease to run", arguments: [8_000, 9_900])
+    func shortenedLease(milliseconds: UInt64) throws {
         let server = Server()
         var plan = try RecordExamples.plan()
         plan.systemFile = "mine.yaml"
@@ -148,7 +148,7 @@ struct StakedLockTests {
         stakes.noteStrike(at: server.now)
         server.run(until: .seconds(3))
         stakes.settle(at: server.now) {}
-        server.run(until: .seconds(8))
+        server.run(until: .milliseconds(milliseconds))
         server.locked = []
         server.run(until: .seconds(10))
         #expect(server.overlaps > 0)
