@@ -61,6 +61,17 @@ struct StudyReportTests {
         #expect(StudyReport([found]).answer.contains { $0.hasPrefix("2 of the restarts hadn't ended") })
     }
 
+    @Test("a search that was cut short says what it has seen")
+    func unfinishedSearch() {
+        var found = LimitStudy(
+            .init(name: "rtt", words: "a round trip", unit: .nanoseconds), until: .violated, searches: 1)
+        var broken = Fixtures.raft
+        broken.verdicts[0].verdict = .violated(Counterexample(summary: "lost"))
+        _ = found.add(Fixtures.raft, at: 1e6)
+        _ = found.add(broken, at: 5e6)
+        #expect(StudyReport(found).answer[0].hasSuffix("So far, raft broke a promise at 5.00 ms; not at 1.00 ms."))
+    }
+
     @Test("a state that wasn't filled isn't named as if it had been")
     func unfilled() {
         var partial = row(every: 1, restarts: [])

@@ -65,7 +65,8 @@ private struct LimitWords {
                 "None was found, because trials with different seeds disagree at an end of the range: \(event) \(pattern)."
         case .undecided:
             guard let obstacle = study.obstacle, let last = study.trials.last else {
-                return "The search ended before it had an answer."
+                let known = study.trials.isEmpty ? "" : " So far, \(event) \(pattern)."
+                return "The search ended before it had an answer." + known
             }
             return
                 "None was found: with \(name) at \(text(last.value)), '\(study.condition)' can't be decided, because \(obstacle)."
