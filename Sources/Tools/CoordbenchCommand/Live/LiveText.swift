@@ -64,10 +64,14 @@ enum LiveText {
             parts.append(Part(text: "p99 \(HumanUnits.duration(Double(p99)))", rank: 3))
         }
         if progress.errors > 0 {
-            parts.append(Part(text: "\(HumanUnits.count(progress.errors)) errors", rank: 0))
+            parts.append(Part(text: errors(progress.errors), rank: 0))
         }
         if let fault = progress.fault { parts.append(Part(text: "after '\(fault)'", rank: 2)) }
         return parts
+    }
+
+    private static func errors(_ count: UInt64) -> String {
+        count == 1 ? "1 error" : "\(HumanUnits.count(count)) errors"
     }
 
     /// Formats a finished trial as one line.
@@ -83,7 +87,7 @@ enum LiveText {
         add("latency_p50_ns", "p50 ", 3)
         if case .tooFew = row.operation.interval(ofQuantile: 0.99) {} else { add("latency_p99_ns", "p99 ", 2) }
         if record.allOperations.errorCount > 0 {
-            parts.append(Part(text: "\(HumanUnits.count(record.allOperations.errorCount)) errors", rank: 1))
+            parts.append(Part(text: errors(record.allOperations.errorCount), rank: 1))
         }
         if let search = record.plan.search {
             let isMet = search.objective.judge(record).allSatisfy(\.hasPassed)
