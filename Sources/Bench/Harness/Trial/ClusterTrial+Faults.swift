@@ -8,6 +8,7 @@ extension ClusterTrial {
     func injectFaults(from start: UInt64) {
         var target = faultTarget { [self] _ in strikes.append(MonotonicClock.now() &- start) }
         target.lossRole = environment.isSearch ? .sampled : furtherLosses == nil ? .planned : .repeatable
+        if plan.isQuietRepeat { holdNoLocks(in: &target) }
         let schedule = target.run(schedule(of: plan, from: start))
         seen.faults = schedule.records
         seen.leaders = schedule.leaders

@@ -40,6 +40,8 @@ final class ClusterTrial {
     private var windowEnd: UInt64 = 0
     /// When each fault struck, from the window's start.
     var strikes: [UInt64] = []
+    /// Whether a fault of a ``QuietRepeat`` has struck while no lock was held.
+    var wasQuiet = false
     private var isStopped = false
     private let promise: any ServicePromise
 
@@ -114,7 +116,10 @@ final class ClusterTrial {
         }
         defer { trial.stop() }
         guard try trial.take(LoadTurn(whole: plan)) else { return nil }
-        return trial.finish()
+        let seen = trial.finish()
+        trial.stop()
+        guard let quiet = QuietRepeat(after: seen, isSearch: environment.isSearch) else { return seen }
+        return run(quiet, of: system, after: seen, environment)
     }
 
     /// Ends the watches, and removes the load's data. Returns a warning if some is left.
@@ -265,9 +270,12 @@ extension ClusterTrial {
         if let untested = status.warningOfUntested { seen.note(untested: untested) }
         observeServers(reports)
         seen.hasNodeData = deployment.abilities.memberFiles.contains { !AtomicFile.names(in: $0.data).isEmpty }
-        seen.evidence = keeper?.evidence(of: seen, under: load)
+        if !plan.isQuietRepeat { seen.evidence = keepEvidence(of: seen) }
         return seen
     }
+
+    /// Nil if there is no defect.
+    func keepEvidence(of seen: Observations) -> EvidenceRecord? { keeper?.evidence(of: seen, under: load) }
 
     private func readFinalState(waiting: Bool) -> LoadStatus {
         seen.load?.pinsClients = deployment.abilities.pinsClients

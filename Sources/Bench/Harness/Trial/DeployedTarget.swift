@@ -12,6 +12,8 @@ struct DeployedTarget: FaultTarget {
     /// Waits until a client that holds a lock has been paused; nil if the window ends first.
     let pauseHolder: () -> LoadStatus.Holder?
     var stake: (_ fault: Int) -> Void
+    /// Is called when all faults that were due have struck.
+    var afterStrikes: () -> Void = {}
     var load: (any BlackoutLoad)?
     var lossRole = LossRole.planned
     let hasServedWrite: () -> Bool
@@ -30,6 +32,7 @@ struct DeployedTarget: FaultTarget {
                 guard !waitForEnd(schedule.nextTime(after: now)) else { break }
                 schedule.advance(self)
             }
+            afterStrikes()
         }
         if schedule.isComplete { endWindow() }
         while !waitForEnd(.max) {}

@@ -58,13 +58,3 @@ struct FurtherLosses {
         return turn
     }
 }
-
-extension FaultRecord {
-    /// The same fault, timed from an earlier start.
-    func delayed(by nanoseconds: UInt64) -> FaultRecord {
-        var moved = self
-        moved.afterNanoseconds += nanoseconds
-        moved.reachedAfterNanoseconds? += nanoseconds
-        return moved
-    }
-}

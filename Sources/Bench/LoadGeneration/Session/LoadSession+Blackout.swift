@@ -109,7 +109,7 @@ extension LoadSession {
     }
 
     package func beginBlackout() {
-        loop.perform { [self] in blackout = blackout ?? Blackout() }
+        loop.perform { [self] in if plan.holdsUsers { blackout = blackout ?? Blackout() } }
     }
 
     package func writeInBlackout(_ role: BlackoutRole) {

@@ -104,7 +104,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         answerSource = (erased.driver as? any NodeNamingDriver)?.answerSource ?? AnswerSource()
         pending = ContiguousArray(repeating: Pending(), count: clients.count * plan.inFlight)
         self.promise = promise
-        keepsOperations = plan.retry != nil || plan.strikesClients || plan.losesPower
+        keepsOperations = plan.retry != nil || plan.strikesClients || plan.holdsUsers
         marksAmounts = plan.losesPower && Operation.self is any SummedOperation.Type
         judged =
             seat.history as? ServiceHistory

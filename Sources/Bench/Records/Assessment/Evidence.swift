@@ -19,8 +19,9 @@ struct Evidence {
         guard let servers = block.servers else { return "the servers weren't examined" }
         let gaps = [
             doubt(aboutMalformedAnswers: load.malformedAnswers), unreadWrites(load), blindSpot, lostNode,
-            uncheckedFaults, missedFault, failedLoss(load), idlePowerLoss(load, servers), unansweredKind(load),
-            unfreedLock(load), lostService, unstakedFault(load), unstakedLoss(load), shortLease(load), load.divergence,
+            uncheckedFaults, missedFault, failedQuietRepeat, failedLoss(load), idlePowerLoss(load, servers),
+            unansweredKind(load), unfreedLock(load), lostService, unstakedFault(load), unstakedLoss(load),
+            shortLease(load), load.divergence,
             stuckKey(load), missingRivals(load, servers),
         ]
         return gaps.compactMap(\.self).first
@@ -65,9 +66,13 @@ struct Evidence {
         return "no node restarted after the loss of power, so no lost write could show; add 'for 1s' to the fault"
     }
 
+    private var failedQuietRepeat: String? {
+        block.quietRepeat?.gap.map { "when the faults were repeated on fresh nodes with no lock held, \($0)" }
+    }
+
     /// The further losses count as evidence only if each has struck, and service has come back.
     private func failedLoss(_ load: LoadObservation) -> String? {
-        if let missed = record.laterFaults?.first(where: { $0.happenedAfterNanoseconds == nil }) {
+        if let missed = block.furtherLosses.joined().first(where: { $0.happenedAfterNanoseconds == nil }) {
             return "'\(missed.fault)' missed after the window: \(missed.failure ?? "it had no effect")"
         }
         return lostLaterService(load)

@@ -17,6 +17,7 @@ package struct Observations: Sendable {
     package var furtherLosses: [[FaultRecord]] = []
     /// The positions of those that came under the load, and needed no stake.
     package var unstakedLosses: Set<Int> = []
+    package var quietRepeat: QuietObservation?
     package var leaders: [LeaderSighting] = []
     package var history: HistoryObservation?
     /// A system without servers has neither of these two.
@@ -36,7 +37,8 @@ package struct Observations: Sendable {
         var record = TrialRecord(measured)
         record.note(snapshots: snapshots, windowStart: windowStart)
         record.faults = faults
-        if !furtherLosses.isEmpty { record.laterFaults = furtherLosses.flatMap(\.self) }
+        let later = furtherLosses.flatMap(\.self) + (quietRepeat?.faults ?? [])
+        if !later.isEmpty { record.laterFaults = later }
         record.evidence = evidence
         record.verdicts = history?.verdicts ?? []
         record.consistency = history?.consistency

@@ -47,12 +47,28 @@ extension TimedFault {
 
 extension PlannedTrial {
     package var losesPower: Bool { faults.contains { $0.form?.powerLoss != nil } }
+
+    /// Whether the users can be made to wait before a fault.
+    package var holdsUsers: Bool { losesPower || isQuietRepeat }
 }
 
 extension TrialRecord {
     /// The faults of the window, and those after it.
     package var allFaults: [FaultRecord] { faults + (laterFaults ?? []) }
 
+    /// Whether the later faults struck fresh nodes while no lock was held. Those never cut the power.
+    package var hasQuietRepeat: Bool { laterFaults?.contains { $0.form?.powerLoss != nil } == false }
+
     /// The faults that took effect, without the commands of a drill.
     package var happenedFaults: [Fault] { faults.filter { $0.happenedAfterNanoseconds != nil }.compactMap(\.form) }
+}
+
+extension FaultRecord {
+    /// The same fault, timed from an earlier start.
+    package func delayed(by nanoseconds: UInt64) -> FaultRecord {
+        var moved = self
+        moved.afterNanoseconds += nanoseconds
+        moved.reachedAfterNanoseconds? += nanoseconds
+        return moved
+    }
 }

@@ -124,6 +124,8 @@ public struct PlannedTrial: Sendable, Hashable, Codable {
     public var faults: [TimedFault] = []
     /// What is staked before a loss of power besides the kinds of the mix; nil for nothing.
     package var extraWrites: [ExtraWrite]?
+    /// Whether it repeats another trial's faults while no lock is held. Such a plan isn't stored.
+    package var isQuietRepeat = false
     /// True for a trial in virtual time; nil on sockets.
     package var isSimulated: Bool?
     /// The parts of the trial's surroundings; each is nil if it adds nothing.

@@ -64,14 +64,17 @@ struct SingleRun {
         if let missed = outage.missed { return [Sentence(text: missed, tone: .doubt)] }
         let hasAnomalies = Figure.anomalies.reading(of: row)?.high ?? 0 > 0 && !row.verdict.isViolated
         let texts = [
-            row.firstFault.map { effect(of: $0, unlessHarmless: outage.noOutage) }, kindOfOutage, furtherLosses,
+            row.firstFault.map { effect(of: $0, unlessHarmless: outage.noOutage) }, kindOfOutage, laterFaults,
             outage.overload,
             hasAnomalies ? conclusion(.anomalies).anomalies.map { "\($0) Its promise allows that." } : nil,
         ]
         return texts.compactMap(\.self).map { Sentence(text: $0) }
     }
 
-    private var furtherLosses: String? {
+    private var laterFaults: String? {
+        if record.hasQuietRepeat {
+            return "After the window, fresh nodes got the faults again with no lock held. The figures leave that out."
+        }
         let losses = (record.laterFaults ?? []).count { $0.form?.powerLoss != nil } / max(1, row.plan.nodes)
         guard losses > 0 else { return nil }
         let times = losses == 1 ? "once more" : "\(losses) more times"

@@ -129,7 +129,9 @@ struct ViolationStory {
                 ]
             )
         }
-        let earlier = joinedFaults.filter { $0.time <= end }
+        // The nodes of a repetition haven't met the window's faults.
+        let first = record.hasQuietRepeat ? origin + (record.laterFaults?.first?.afterNanoseconds ?? 0) : 0
+        let earlier = joinedFaults.filter { $0.time >= first && $0.time <= end }
         // The restarts of several nodes must not crowd out their cause.
         let isLong = record.plan.followsEvents || record.laterFaults != nil
         var shown = Array(earlier.suffix(isLong ? Self.mostCuedFaults : Self.mostFaults))
@@ -151,6 +153,10 @@ struct ViolationStory {
         }
         if example.symptom != .missedWrite, since.contains(where: { $0.text.hasPrefix("power-off") }) {
             let hint = "The loss of power may have taken a write that was acknowledged, or that an answer had shown. "
+            table.caption = (hint + table.caption).trimmed
+        }
+        if record.hasQuietRepeat {
+            let hint = "This happened after the window, when fresh nodes got the faults again with no lock held. "
             table.caption = (hint + table.caption).trimmed
         }
         table.columns[1].priority = 1

@@ -1,0 +1,64 @@
+import ProtocolKit
+import Testing
+import Verification
+
+@testable import Harness
+@testable import Records
+
+@Suite("Faults that are repeated with no lock held")
+struct QuietRepeatTests {
+    private func faults(_ texts: String) throws -> [TimedFault] {
+        try texts.split(separator: "; ").map { try TimedFault(parsing: String($0)) }
+    }
+
+    private func fencedLock() throws -> Observations {
+        var seen = try ObservedTrial.observations(faults: ObservedTrial.crash)
+        seen.measured.plan.systemFile = "mine.yaml"
+        seen.history?.verdicts.append(JudgedProperty(property: "fencing", verdict: .correct, basis: ""))
+        return seen
+    }
+
+    @Test(
+        "each fault comes once, as long as before",
+        arguments: [
+            ("9s kill 0; 10s restart 0; 18s kill 0; 19s restart 0", "served+500ms kill 0; +1s restart 0"),
+            ("2s kill 0; 2s kill 1; 3s restart 0", "served+500ms kill 0; +0s kill 1; +1s restart 0"),
+            ("1s pause 0; 2s resume 0; 5s kill leader", "served+500ms pause 0; +1s resume 0; +3s kill leader"),
+            ("1s power-off 1 torn; 3s restart 1", "served+500ms kill 1; +2s restart 1"),
+            ("served kill A where A leads; elected restart A", "served+500ms kill A where A leads; elected restart A"),
+        ])
+    func schedule(planned: String, repeated: String) throws {
+        let cued = QuietRepeat.cued(QuietRepeat.withoutRepetitions(try faults(planned)))
+        #expect(cued.map(\.description).joined(separator: "; ") == repeated)
+    }
+
+    @Test("only a user's fenced lock that would pass gets them")
+    func need() throws {
+        let sound = try fencedLock()
+        #expect(QuietRepeat(after: sound, isSearch: false) != nil)
+        let changes: [(inout Observations) -> Void] = [
+            { $0.measured.plan.systemFile = nil }, { _ = $0.history?.verdicts.popLast() }, { $0.isInterrupted = true },
+        ]
+        for change in changes {
+            var seen = sound
+            change(&seen)
+            #expect(QuietRepeat(after: seen, isSearch: false) == nil)
+        }
+    }
+
+    @Test("a pass needs them to strike while no lock is held, and to break nothing")
+    func verdict() throws {
+        func verdict(wasQuiet: Bool = true, _ change: (inout Observations) -> Void = { _ in }) throws -> Verdict {
+            var seen = try fencedLock()
+            var other = seen
+            change(&other)
+            seen.add(quietRepeat: other, wasQuiet: wasQuiet)
+            return seen.assessed.verdict
+        }
+        #expect(try verdict().isCorrect)
+        #expect(try verdict(wasQuiet: false).isUnknown)
+        #expect(try verdict { $0.faults[0].failure = "node 0 was down" }.isUnknown)
+        #expect(try verdict { $0.load?.lacksRewrites = true }.isUnknown)
+        #expect(try verdict { $0.history?.verdicts[0].verdict = .violated(Counterexample(summary: "fell")) }.isViolated)
+    }
+}
