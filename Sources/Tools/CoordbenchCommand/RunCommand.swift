@@ -232,6 +232,12 @@ struct RunCommand: ParsableCommand {
             after: early?.printed)
     }
 
+    /// The systems that a warning is about; nil if it is about all of them.
+    private static func subject(of warning: String, among records: [TrialRecord]) -> String? {
+        let own = records.filter { $0.warnings.contains(warning) }.map(\.plan.variant).uniqued()
+        return own.count < Set(records.map(\.plan.variant)).count && own.count <= 3 ? own.listed() : nil
+    }
+
     private func finish(
         _ outcome: BenchmarkRun.Outcome, _ thresholds: [Threshold], in folder: String, files: [String],
         after early: EarlyAnswers?
@@ -243,7 +249,8 @@ struct RunCommand: ParsableCommand {
         } else if report != nil || (outcome.failure == nil && !outcome.isInterrupted) {
             try Terminal.write(summaryOf: outcome.results, in: folder, withDetails: details, after: early)
         }
-        Terminal.warn(outcome.results.records.flatMap(\.warnings))
+        let records = outcome.results.records
+        Terminal.warn(records.flatMap(\.warnings)) { Self.subject(of: $0, among: records) }
         for record in outcome.results.records {
             // The summary tells of an outage, but not that one of our processes was stopped.
             let explained: [Validity.Reason] =

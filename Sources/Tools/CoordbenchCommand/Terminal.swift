@@ -124,9 +124,9 @@ enum Terminal {
     }
 
     /// Writes each warning that hasn't been written yet.
-    static func warn(_ warnings: [String]) {
+    static func warn(_ warnings: [String], subject: (_ warning: String) -> String? = { _ in nil }) {
         for warning in warnings where errors.withLock({ $0.warnings.insert(warning).inserted }) {
-            remark("warning: \(Printable.line(warning))")
+            remark("warning: " + Printable.line(warning + (subject(warning).map { " (\($0))" } ?? "")))
         }
     }
 

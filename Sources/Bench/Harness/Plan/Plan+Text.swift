@@ -25,6 +25,7 @@ extension Plan {
         return (summary.isEmpty ? "" : Printable.lines(summary) + "\n\n") + TextTable(header: header, rows: rows).text
             + "\n\(turns)\(count), about \(Quantity.describe(nanoseconds: estimatedNanoseconds))"
             + (most.map { ", or up to \($0) times that until the throughput is precise" } ?? "")
+            + (hasFurtherLosses ? ", and up to 10 minutes for each trial's further losses of power" : "")
     }
 
     /// The settings without a column of their own that a flag gives, or in which trials differ.

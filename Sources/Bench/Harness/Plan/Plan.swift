@@ -21,6 +21,8 @@ package struct Plan: Sendable, Codable {
     package var interleavings: [Interleaving] = []
     /// How the request was read where it could have been meant otherwise, and other warnings before a run.
     package var notes: [String] = []
+    /// Whether losses of power will follow a window. Their time can't be estimated.
+    private(set) var hasFurtherLosses = false
     /// The settings that flags or a workload file give.
     private(set) var given: Set<TrialSetting> = []
 
@@ -64,6 +66,17 @@ package struct Plan: Sendable, Codable {
         let placing = try catalogue.job?.place(&trials, catalogue: catalogue) ?? []
         notes = (scenarios.flatMap(\.notes) + placing + traces.notes + trials.compactMap(MatrixExpansion.memoryWarning))
             .uniqued()
+        if given.contains(.durability) { notes += trials.compactMap(Self.warningOfIdleDurability).uniqued() }
+        hasFurtherLosses = trials.contains { trial in
+            guard trial.faults.count(where: \.cutsPower) >= trial.nodes else { return false }
+            return FurtherLosses(after: trial, isSearch: false) != nil
+                && (try? catalogue.resolve(trial))?.outside != nil
+        }
+    }
+
+    private static func warningOfIdleDurability(in trial: PlannedTrial) -> String? {
+        guard trial.isUsersOwn, trial.isDurabilityUnknown == true else { return nil }
+        return "durability has no effect on \(trial.systemName), whose file has no such key"
     }
 
     /// Refuses two system files whose rows couldn't be told apart.

@@ -101,6 +101,21 @@ struct OwnSystemInputTests {
         }
     }
 
+    @Test("a plan says that a file ignores --durability, and that further losses of power take time")
+    func plan() async throws {
+        let run = try await OwnSystem().run("--durability synced --fault '1s power-off all for 1s' --dry-run")
+        #expect(run.result.errors.contains("durability has no effect on mine"), "\(run.result.testDescription)")
+        #expect(run.result.output.contains("further losses of power"))
+    }
+
+    @Test("a warning names its system, unless it is about all of them")
+    func subjectOfWarning() async throws {
+        let run = try await OwnSystem.run(
+            OwnSystem.smallStore("one_log.py", way: "sound", nodes: 1),
+            "raft --key-count 4 --think 5ms --warm-up 0s --fault 'served kill 0 for 10ms'")
+        #expect(run.result.errors.contains("about a loss of power (mine"), "\(run.result.testDescription)")
+    }
+
     @Test("an option reaches a command as a variable, and not as shell text")
     func optionIsText() async throws {
         let text = Self.file(start: "echo \"<$LIE>\"; exit 1").replacing(
