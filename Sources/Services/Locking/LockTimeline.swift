@@ -109,7 +109,8 @@ struct LockTimeline {
                 compared += 1
                 if former.token >= hold.token, regression == nil {
                     regression = Counterexample(
-                        summary: "fencing: a later grant of lock \(hold.lock) has a token that is not higher",
+                        summary: "fencing: lock \(hold.lock) was granted with token \(hold.token) "
+                            + "after token \(former.token), but tokens must grow",
                         events: [former.event, hold.event.asOffender])
                 }
             }

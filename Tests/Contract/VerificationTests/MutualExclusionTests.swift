@@ -73,7 +73,7 @@ struct MutualExclusionTests {
         holds[2].fencingToken = second
         let findings = MutualExclusionChecker.check(holds)
         #expect(findings.tokenRegressions == 1)
-        #expect(findings.verdict.isViolated)
+        #expect(findings.verdict.counterexample?.summary.contains("with token \(second) after token 2") == true)
     }
 
     @Test("with losable holds, a lower token is a violation only if requested after the higher was granted")

@@ -144,7 +144,8 @@ public enum MutualExclusionChecker {
                 verdict = verdict.combined(
                     with: .violated(
                         Counterexample(
-                            summary: "fencing: a later grant of lock \(hold.lock) has a token that is not higher",
+                            summary: "fencing: lock \(hold.lock) was granted with token \(hold.fencingToken) "
+                                + "after token \(before.fencingToken), but tokens must grow",
                             events: [before.event, hold.event.asOffender])))
             }
             if hold.fencingToken > highest.last?.fencingToken ?? 0 { highest.append(hold) }
