@@ -66,7 +66,7 @@ public struct Counterexample: Sendable, Hashable, Codable {
         package var words: String {
             switch self {
             case .missedWrite: "a read missed an acknowledged write"
-            case .staleRead: "a stale read returned a value that had been replaced"
+            case .staleRead: "a stale read returned an earlier state of its key"
             }
         }
     }
