@@ -70,7 +70,7 @@ struct RunSummary {
         let count = row.records[0].verdicts.count
         return Sentence(
             text:
-                "\(row.verdictCell.text.capitalisedSentence): \(count > 4 ? "\(count) properties held" : row.properties).",
+                "\(row.verdictCell.text.capitalisedSentence): \(count > 5 ? "\(count) properties held" : row.properties).",
             tone: .good)
     }
 
