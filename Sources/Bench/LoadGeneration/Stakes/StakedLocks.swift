@@ -13,7 +13,7 @@ final class StakedLocks: Stakes {
     /// How long after the load the servers may take to grant a lock. A node that rejoins may cause an election.
     private static let settlingNanoseconds = UInt64.seconds(7)
     /// How long the rival waits after the load for a lease to run, once in a trial.
-    private static let longestAging = UInt64.seconds(9)
+    private static let longestAging = UInt64.seconds(60)
     private static let leastMargin = UInt64.milliseconds(1_500)
     private static let lookNanoseconds = UInt64.milliseconds(5)
 

@@ -135,12 +135,14 @@ struct StakedLockTests {
         #expect(StakedLocks.rivals(in: plan, among: 16).sorted() == [0, 1, 2, 3, 5])
     }
 
-    @Test("after a restart of a user's server, the rival waits for the lease to run", arguments: [8_000, 9_900])
-    func shortenedLease(milliseconds: UInt64) throws {
+    @Test(
+        "after a restart of a user's server, the rival waits for the lease to run",
+        arguments: [(10, 8_000), (10, 9_900), (60, 55_000)] as [(UInt64, UInt64)])
+    func shortenedLease(seconds: UInt64, milliseconds: UInt64) throws {
         let server = Server()
         var plan = try RecordExamples.plan()
         plan.systemFile = "mine.yaml"
-        plan.workload.leaseNanoseconds = .seconds(10)
+        plan.workload.leaseNanoseconds = .seconds(seconds)
         plan.faults = try ["0s kill 0", "1s restart 0"].map(TimedFault.init(parsing:))
         let stakes = StakedLocks(plan, server.requests)
         stakes.place(before: 0, at: 0)
@@ -150,7 +152,7 @@ struct StakedLockTests {
         stakes.settle(at: server.now) {}
         server.run(until: .milliseconds(milliseconds))
         server.locked = []
-        server.run(until: .seconds(10))
+        server.run(until: .seconds(seconds))
         #expect(server.overlaps > 0)
     }
 
