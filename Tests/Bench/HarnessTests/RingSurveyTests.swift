@@ -11,6 +11,8 @@ struct RingSurveyTests {
         private let process: Int
         private var members: [(name: String, salt: Int)] = []
         private var removed: [(name: String, salt: Int)] = []
+        /// The members at the latest lookup.
+        private var table: [(name: String, salt: Int)] = []
         /// Where each member was put. A removal doesn't renumber the others.
         private var places: [String: Int] = [:]
 
@@ -40,7 +42,9 @@ struct RingSurveyTests {
         }
 
         func nodes(of keys: ArraySlice<String>) -> [String] {
-            keys.map { key in
+            if flaw != "cached" || table.count != members.count { table = members }
+            let members = table
+            return keys.map { key in
                 if flaw == "modulo" { return members[Int(key.hashValue.magnitude % UInt(members.count))].name }
                 if flaw == "lazy" { return members.map(\.name).min() ?? "" }
                 return members.map { ("\($0.name) \($0.salt) \(key)".hashValue, $0.name) }.max(by: <)?.1 ?? ""
@@ -59,6 +63,7 @@ struct RingSurveyTests {
             ("tombstones", "minimal", "membership"), ("deaf", "minimal", "membership"),
             ("prefix", "minimal", "monotoneOnRemove"), ("sticky", "consistent", "membership"),
             ("substring", "minimal", "membership"), ("stale-places", "deterministic", "membership"),
+            ("cached", "deterministic", "membership"),
         ] as [(String, String, String?)])
     func verdict(flaw: String, promise: String, property: String?) throws {
         var survey = RingSurvey(nodes: 4, keys: 1_000, seed: 1)

@@ -101,6 +101,7 @@ struct RingSurvey {
         }
         let gainOfLookalike = try judgeLookalikes(promise, in: ring(of:))
         try judgeChurn(promise, seed: seed, in: ring(of:))
+        try judgeReplacement(in: ring(of:))
         let gains = [(grown, newcomer), (regrown, newcomer), (restored, leaver)].map { owners, joiner in
             owners.ids.count { $0 == ids[joiner] }
         }
@@ -176,6 +177,23 @@ struct RingSurvey {
         guard promise == .consistent else { return }
         let rebuilt = try owners(in: try ring(members), among: members, isSample: true, most: Self.churnKeys)
         compare("updateEqualsRebuild", latest, rebuilt, "after many changes in one, two processes with the same nodes")
+    }
+
+    /// A ring may refresh its table at the next lookup, and only if the number of nodes has changed.
+    private mutating func judgeReplacement(in ring: ([String]) throws -> any NamedRing) throws {
+        let members = Array(lookalikes.dropLast())
+        let (replaced, watched) = (try ring(members), try ring(members))
+        _ = try owners(in: replaced, among: members, isSample: true, most: Self.churnKeys)
+        guard let leaver = try [members[0], members[members.count - 1]].first(where: replaced.remove) else { return }
+        try replaced.add(names[0])
+        let rest = members.filter { $0 != leaver }
+        let direct = try owners(in: replaced, among: rest + [names[0]], isSample: true, most: Self.churnKeys)
+        guard try watched.remove(leaver) else { return }
+        _ = try owners(in: watched, among: rest, isSample: true, most: Self.churnKeys)
+        try watched.add(names[0])
+        let stepwise = try owners(in: watched, among: rest + [names[0]], isSample: true, most: Self.churnKeys)
+        compare(
+            "agreement", direct, stepwise, "after a node was replaced, with no lookup between in one, two processes")
     }
 
     private mutating func owners(
