@@ -84,6 +84,27 @@ final class SyncLedgerTests {
         #expect(ledger?.doubtOfRename(at: 0)?.contains("replaced $DATA/log") == (isLink ? nil : true))
     }
 
+    @Test("nor may it do so within a folder that moves, or when events are lost", arguments: [false, true])
+    func unseenReplacement(losesEvents: Bool) throws {
+        let text = String(repeating: "x", count: 2_000)
+        for name in ["logs", "drafts"] { mkdir("\(folder)/\(name)", 0o700) }
+        ledger?.noteChangedNames(at: time)
+        try sync(text, to: "logs/log", times: 8)
+        try write(text, to: "drafts/log")
+        if losesEvents {
+            let most = try String(contentsOfFile: "/proc/sys/fs/inotify/max_queued_events", encoding: .utf8)
+            for _ in 0..<min(Int(most.dropLast()) ?? 0, 100_000) / 2 {
+                link("\(folder)/drafts/log", "\(folder)/link")
+                unlink("\(folder)/link")
+            }
+            move("drafts/log", to: "logs/log")
+        } else {
+            rename("\(folder)/logs", "\(folder)/old")
+            move("drafts", to: "logs")
+        }
+        #expect(ledger?.doubtOfRename(at: 0)?.contains("replaced $DATA/logs/log") == true)
+    }
+
     @Test("a removal is seen once, also in a new folder, and when that folder moves")
     func drops() throws {
         func dropped() -> [String] {

@@ -7,10 +7,14 @@ import Glibc
 final class NameWatch: @unchecked Sendable {  // used under its ledger's lock
     struct Changes {
         var files: Set<String> = []
-        /// Those of the files that a rename has made.
+        /// Those of the files and folders that a rename has made, or may have made unseen.
         var targets: Set<String> = []
         /// Any name within these may have changed.
         var folders: Set<String> = []
+
+        func mayHaveRenamed(to path: String) -> Bool {
+            targets.contains(path) || folders.contains { targets.contains($0) && path.hasPrefix($0 + "/") }
+        }
     }
 
     private static let events = UInt32(IN_CREATE | IN_DELETE | IN_MOVED_FROM | IN_MOVED_TO | IN_DONT_FOLLOW)
@@ -19,7 +23,7 @@ final class NameWatch: @unchecked Sendable {  // used under its ledger's lock
     private let root: String
     /// By the number of its watch, each folder.
     private var folders: [Int32: String] = [:]
-    /// False once the kernel's limit on watches was reached.
+    /// False once the kernel's limit on instances or watches was reached.
     private var isComplete = true
     private var buffer = [UInt8](repeating: 0, count: 16 << 10)
 
@@ -40,7 +44,7 @@ final class NameWatch: @unchecked Sendable {  // used under its ledger's lock
 
     /// The paths that have come or gone since the last call.
     func takeChanges() -> Changes {
-        var changes = Changes(folders: isComplete ? [] : [root])
+        var changes = isComplete ? Changes() : Changes(targets: [root], folders: [root])
         while case let count = read(handle, &buffer, buffer.count), count > 0 {
             for (event, name) in Self.events(in: buffer[..<count]) {
                 let isLost = event.mask & UInt32(IN_Q_OVERFLOW) != 0
@@ -51,8 +55,8 @@ final class NameWatch: @unchecked Sendable {  // used under its ledger's lock
                     watch(path)
                 } else {
                     changes.files.insert(path)
-                    if event.mask & UInt32(IN_MOVED_TO) != 0 { changes.targets.insert(path) }
                 }
+                if isLost || event.mask & UInt32(IN_MOVED_TO) != 0 { changes.targets.insert(path) }
             }
         }
         return changes

@@ -23,7 +23,7 @@ extension SyncLedger {
             if let earlier {
                 drops.note(earlier, cutTo: 0)
                 renames.forget(path)
-                if changes.targets.contains(path), isLog(earlier.identity), present.map(isUnsynced) == true {
+                if changes.mayHaveRenamed(to: path), isLog(earlier.identity), present.map(isUnsynced) == true {
                     renames.replacedLog = path
                 }
             }
