@@ -68,6 +68,7 @@ struct StudyReportTests {
         var broken = Fixtures.raft
         broken.verdicts[0].verdict = .violated(Counterexample(summary: "lost"))
         _ = found.add(Fixtures.raft, at: 1e6)
+        #expect(StudyReport(found).answer[0].hasSuffix("So far, raft broke a promise in no trial, at 1.00 ms."))
         _ = found.add(broken, at: 5e6)
         #expect(StudyReport(found).answer[0].hasSuffix("So far, raft broke a promise at 5.00 ms; not at 1.00 ms."))
     }

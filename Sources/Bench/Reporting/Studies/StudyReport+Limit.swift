@@ -65,7 +65,9 @@ private struct LimitWords {
                 "None was found, because trials with different seeds disagree at an end of the range: \(event) \(pattern)."
         case .undecided:
             guard let obstacle = study.obstacle, let last = study.trials.last else {
-                let known = study.trials.isEmpty ? "" : " So far, \(event) \(pattern)."
+                let hasHeld = study.trials.contains { $0.holds == true }
+                let seen = hasHeld ? pattern : "in no trial, at \(values.map(text).listed())"
+                let known = study.trials.isEmpty ? "" : " So far, \(event) \(seen)."
                 return "The search ended before it had an answer." + known
             }
             return
