@@ -116,7 +116,7 @@ struct Question {
                 && contest.rows.contains { figure.reading(of: $0)?.certainty != .tooFewSamples }
         }
         let all = ([given].compactMap(\.self) + shown).orderedGroups(by: \.title).map(\.members[0])
-        let chosen = all.isEmpty ? [.throughput] : all.prefix(Self.mostFigures)
+        let chosen = all.isEmpty ? [essentialFigures.first ?? .throughput] : all.prefix(Self.mostFigures)
         // A count of broken exclusions outranks the family's own figures.
         let first = [chosen[0]] + (essentialFigures.isEmpty ? [] : chosen.filter(\.hidesZero))
         return (first + essentialFigures + chosen).orderedGroups(by: \.title).map(\.members[0])
