@@ -25,6 +25,7 @@ extension LoadSession {
             }
             load.recorder.availability?.strike(fault, at: MonotonicClock.now())
             noteStrike()
+            if fault.isRestart { stakes?.noteRestart() }
             beginProbes()
         }
     }

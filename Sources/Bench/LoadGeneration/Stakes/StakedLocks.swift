@@ -12,8 +12,6 @@ final class StakedLocks: Stakes {
     private static let wait = (first: UInt64.seconds(2), later: UInt64.milliseconds(250))
     /// How long after the load the servers may take to grant a lock. A node that rejoins may cause an election.
     private static let settlingNanoseconds = UInt64.seconds(7)
-    /// How long the rival waits after the load for a lease to run, once in a trial.
-    private static let longestAging = UInt64.seconds(60)
     private static let leastMargin = UInt64.milliseconds(1_500)
     private static let lookNanoseconds = UInt64.milliseconds(5)
 
@@ -41,6 +39,7 @@ final class StakedLocks: Stakes {
     private var areEarlierTested = false
     private var latestFault: Int?
     private var hasAged = false
+    private var isLeaseTooLong = false
 
     init(_ plan: PlannedTrial, _ requests: StakedLock.Requests, rivals: [Int] = []) {
         self.plan = plan
@@ -190,6 +189,11 @@ final class StakedLocks: Stakes {
         }
     }
 
+    /// A user's server may answer before it has restored its locks.
+    func noteRestart() {
+        if plan.isUsersOwn { all.last(where: \.isHeld)?.addRivals(rivals.isEmpty ? [0] : rivals) }
+    }
+
     /// All servers know a lock from before the cut. Only a later one shows whether both sides grant locks.
     private func placeDuringCut(by client: Int, at now: UInt64) {
         guard let lock = newLock(at: now) else { return }
@@ -204,7 +208,7 @@ final class StakedLocks: Stakes {
         guard let slot = freeSlot else { return nil }
         let lease = plan.workload.leaseNanoseconds
         let lock = StakedLock(slot: slot, lease: lease, timeout: plan.timeoutNanoseconds, requests, at: now)
-        if testsWholeLease {
+        if plan.testsWholeLease {
             lock.marginNanoseconds = min(lock.marginNanoseconds, Self.leastMargin)
             lock.isTestedToEnd = true
         }
@@ -219,16 +223,14 @@ final class StakedLocks: Stakes {
     func settle(at now: UInt64, then done: @escaping () -> Void) {
         let due = hasAged ? now : timeOfAge(at: now)
         hasAged = true
-        guard due > now else { return challengeAll(at: now, then: done) }
+        if due > now + PlannedTrial.longestLeaseWait { isLeaseTooLong = true }
+        guard due > now, !isLeaseTooLong else { return challengeAll(at: now, then: done) }
         requests.setAlarm(due) { [self] in challengeAll(at: $0, then: done) }
     }
 
-    /// A user's server may restore a lock after a restart, but with too little of its lease.
-    private var testsWholeLease: Bool { plan.isUsersOwn && plan.faults.contains { $0.form?.isRestart == true } }
-
     private func timeOfAge(at now: UInt64) -> UInt64 {
-        guard testsWholeLease else { return now }
-        return min(all.filter(\.isHeld).map(\.challengeTime).max() ?? now, now + Self.longestAging)
+        guard plan.testsWholeLease else { return now }
+        return all.filter(\.isHeld).map(\.challengeTime).max() ?? now
     }
 
     private func challengeAll(at now: UInt64, then done: @escaping () -> Void) {
@@ -242,5 +244,5 @@ final class StakedLocks: Stakes {
         requests.setAlarm(now + Self.lookNanoseconds) { [self] in wait(at: $0, until: end, then: done) }
     }
 
-    var heldAcross: Set<Int>? { Set(all.flatMap(\.testedFaults)) }
+    var heldAcross: Set<Int>? { isLeaseTooLong ? [] : Set(all.flatMap(\.testedFaults)) }
 }

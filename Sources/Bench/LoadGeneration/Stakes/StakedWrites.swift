@@ -205,6 +205,8 @@ final class StakedWrites<Operation>: Stakes {
 
     func isPlacing(at now: UInt64) -> Bool { now < deadline }
 
+    func noteRestart() {}
+
     func noteStrike(at now: UInt64) {
         guard let probes, isThreatened else { return }
         isThreatened = false

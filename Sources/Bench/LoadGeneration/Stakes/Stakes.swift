@@ -28,6 +28,9 @@ protocol Stakes: AnyObject {
     /// Notes that the fault has struck.
     func noteStrike(at now: UInt64)
 
+    /// Notes that a node has been started again.
+    func noteRestart()
+
     /// Tests what is still at stake, once the load has ended.
     func settle(at now: UInt64, then done: @escaping () -> Void)
 

@@ -20,7 +20,8 @@ struct Evidence {
         let gaps = [
             doubt(aboutMalformedAnswers: load.malformedAnswers), unreadWrites(load), blindSpot, lostNode,
             uncheckedFaults, missedFault, failedQuietRepeat, failedLoss(load), idlePowerLoss(load, servers),
-            unansweredKind(load), unfreedLock(load), lostService, unstakedFault(load), unstakedLoss(load),
+            unansweredKind(load), unfreedLock(load), lostService, longLease(load), unstakedFault(load),
+            unstakedLoss(load),
             shortLease(load), load.divergence,
             stuckKey(load), missingRivals(load, servers),
         ]
@@ -156,6 +157,13 @@ struct Evidence {
             }
         }
         return nil
+    }
+
+    private func longLease(_ load: LoadObservation) -> String? {
+        guard load.heldAcross == [], record.plan.testsWholeLease else { return nil }
+        guard record.plan.workload.leaseNanoseconds > PlannedTrial.longestLeaseWait else { return nil }
+        let longest = DurationText.write(PlannedTrial.longestLeaseWait)
+        return "no lease was waited out after the restart; use a --lease of at most \(longest)"
     }
 
     /// The only server has no lock to remember if every lease ends while it is down.

@@ -48,6 +48,12 @@ extension TimedFault {
 extension PlannedTrial {
     package var losesPower: Bool { faults.contains { $0.form?.powerLoss != nil } }
 
+    /// How long a rival waits after the load for a lease to run, once in a trial.
+    package static let longestLeaseWait = UInt64.seconds(60)
+
+    /// A user's server may restore a lock after a restart, but with too little of its lease.
+    package var testsWholeLease: Bool { isUsersOwn && faults.contains { $0.form?.isRestart == true } }
+
     /// Whether the users can be made to wait before a fault.
     package var holdsUsers: Bool { losesPower || isQuietRepeat }
 }

@@ -156,6 +156,40 @@ struct StakedLockTests {
         #expect(server.overlaps > 0)
     }
 
+    @Test("a lease that is too long to wait for hasn't tested a restart", arguments: [10, 90] as [UInt64])
+    func longLease(seconds: UInt64) throws {
+        let server = Server()
+        var plan = try RecordExamples.plan()
+        plan.systemFile = "mine.yaml"
+        plan.workload.leaseNanoseconds = .seconds(seconds)
+        plan.faults = try ["0s kill 0", "1s restart 0"].map(TimedFault.init(parsing:))
+        let stakes = StakedLocks(plan, server.requests)
+        stakes.place(before: 0, at: 0)
+        server.run(until: .milliseconds(20))
+        stakes.noteStrike(at: server.now)
+        stakes.settle(at: server.now) {}
+        server.run(until: .seconds(12))
+        #expect(stakes.heldAcross == (seconds == 10 ? [0] : []))
+    }
+
+    @Test("a rival asks from the restart of a user's server on, which may answer before it has restored its locks")
+    func earlyAnswers() throws {
+        let server = Server()
+        var plan = try RecordExamples.plan()
+        plan.systemFile = "mine.yaml"
+        plan.workload.leaseNanoseconds = .seconds(10)
+        plan.faults = try ["0s kill 0", "1s restart 0"].map(TimedFault.init(parsing:))
+        let stakes = StakedLocks(plan, server.requests)
+        stakes.place(before: 0, at: 0)
+        server.run(until: .milliseconds(20))
+        stakes.noteStrike(at: server.now)
+        server.run(until: .seconds(1))
+        server.locked = []
+        stakes.noteRestart()
+        server.run(until: .milliseconds(1_100))
+        #expect(server.overlaps > 0)
+    }
+
     @Test("a lease that ends during a later fault hasn't tested the earlier one")
     func laterFault() throws {
         let server = Server()
