@@ -26,6 +26,11 @@ extension Plan {
             + "\n\(turns)\(count), about \(Quantity.describe(nanoseconds: estimatedNanoseconds))"
             + (most.map { ", or up to \($0) times that until the throughput is precise" } ?? "")
             + (hasFurtherLosses ? ", and up to 10 minutes for each trial's further losses of power" : "")
+            + (testsLocksLater ? ", and more to wait out a lease and, for a fenced lock, to repeat the faults" : "")
+    }
+
+    private var testsLocksLater: Bool {
+        trials.contains { $0.isUsersOwn && $0.family == .locks && $0.faults.contains(where: \.threatensState) }
     }
 
     /// The settings without a column of their own that a flag gives, or in which trials differ.

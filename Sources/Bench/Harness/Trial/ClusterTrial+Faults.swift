@@ -6,10 +6,17 @@ import Records
 
 extension ClusterTrial {
     func injectFaults(from start: UInt64) {
-        var target = faultTarget { [self] _ in strikes.append(MonotonicClock.now() &- start) }
+        var target = faultTarget { [self] fault in
+            strikes.append(MonotonicClock.now() &- start)
+            quietUsers?.note(fault)
+        }
         target.lossRole = environment.isSearch ? .sampled : furtherLosses == nil ? .planned : .repeatable
-        if plan.isQuietRepeat { holdNoLocks(in: &target) }
+        if let quietUsers {
+            target.stake = quietUsers.hold
+            target.afterStrikes = quietUsers.releaseIfDue
+        }
         let schedule = target.run(schedule(of: plan, from: start))
+        quietUsers?.release()
         seen.faults = schedule.records
         seen.leaders = schedule.leaders
         noteDeadNodes(after: schedule)

@@ -13,14 +13,16 @@ extension ClusterTrial {
         own.live = nil
         own.histories = nil
         own.job = nil
-        if !environment.isSearch { environment.interruption.report(QuietRepeat.notice) }
+        if !environment.isSearch, first.quietRepeat == nil { environment.interruption.report(quiet.notice) }
         var seen = first
-        seen.quietRepeat = QuietObservation(gap: "the load didn't begin")
+        seen.quietRepeat = QuietObservation(faults: first.quietRepeat?.faults ?? [], gap: "the load didn't begin")
         do {
             let trial = try ClusterTrial(system, quiet.plan, own)
             defer { trial.stop() }
+            let users = QuietUsers(quiet, of: trial.load, on: trial.deployment, environment.interruption)
+            trial.quietUsers = users
             if try trial.take(LoadTurn(whole: quiet.plan)) {
-                seen.add(quietRepeat: trial.finish(), wasQuiet: trial.wasQuiet)
+                seen.add(quietRepeat: trial.finish(), wasQuiet: users.wasQuiet)
                 seen.evidence = trial.keepEvidence(of: seen)
             }
         } catch {
@@ -31,23 +33,5 @@ extension ClusterTrial {
             seen.notes.append("the written history ends before the faults were repeated, so it lacks the violation")
         }
         return seen
-    }
-
-    /// Lets the users release their locks and wait before a fault, in place of its stakes.
-    func holdNoLocks(in target: inout DeployedTarget) {
-        var areHeld = false
-        target.stake = { [self] _ in
-            guard !areHeld else { return }
-            areHeld = true
-            guard load.holdUsers() != nil else { return }
-            // Later faults may come during an outage, which a long wait would stretch.
-            let patience = environment.interruption.patience(nanoseconds: wasQuiet ? 0 : 2 * plan.timeoutNanoseconds)
-            while load.status().drainingUsers > 0, !patience.isOver { Pause.milliseconds(5) }
-            if load.status().drainingUsers == 0 { wasQuiet = true }
-        }
-        target.afterStrikes = { [self] in
-            if areHeld { load.releaseUsers() }
-            areHeld = false
-        }
     }
 }

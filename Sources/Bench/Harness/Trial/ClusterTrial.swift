@@ -40,8 +40,8 @@ final class ClusterTrial {
     private var windowEnd: UInt64 = 0
     /// When each fault struck, from the window's start.
     var strikes: [UInt64] = []
-    /// Whether a fault of a ``QuietRepeat`` has struck while no lock was held.
-    var wasQuiet = false
+    /// Nil unless this is a ``QuietRepeat``.
+    var quietUsers: QuietUsers?
     private var isStopped = false
     private let promise: any ServicePromise
 
@@ -116,10 +116,13 @@ final class ClusterTrial {
         }
         defer { trial.stop() }
         guard try trial.take(LoadTurn(whole: plan)) else { return nil }
-        let seen = trial.finish()
+        var seen = trial.finish()
         trial.stop()
-        guard let quiet = QuietRepeat(after: seen, isSearch: environment.isSearch) else { return seen }
-        return run(quiet, of: system, after: seen, environment)
+        for quiet in QuietRepeat.all(after: seen, isSearch: environment.isSearch) {
+            seen = run(quiet, of: system, after: seen, environment)
+            guard Assessment.record(of: seen).verdict.isCorrect else { break }
+        }
+        return seen
     }
 
     /// Ends the watches, and removes the load's data. Returns a warning if some is left.

@@ -6,23 +6,69 @@ import Records
 /// A server may rebuild its fencing counter from the locks that are held. In the window, the load or a staked lock
 /// holds the highest token, and hides that. Fresh nodes let even a kill without a restart be repeated.
 struct QuietRepeat {
-    static let notice = "note: held locks can hide a lost fencing counter, so the faults are repeated without any"
+    /// When the users wait.
+    enum Span {
+        /// At each fault. Locks are granted between the faults, as by a new leader.
+        case eachFault
+        /// Also from a kill or a restart until the next fault, since a grant may repair a counter.
+        case throughout
+    }
 
     /// The time in which the locks get their tokens.
     private static let leadNanoseconds = UInt64.milliseconds(500)
     private static let leastLocks = 16
 
     let plan: PlannedTrial
+    let span: Span
 
-    /// Nil unless a user's fenced lock is about to pass faults that only struck while locks were held.
+    private init(of trial: PlannedTrial, _ span: Span) {
+        // One restart may drop what the next one needs.
+        let faults = Self.withoutRepetitions(trial.faults, beyond: span == .throughout ? 2 : 1)
+        plan = Self.withLightLoad(trial, faults: Self.cued(faults))
+        self.span = span
+    }
+
+    /// None unless a user's fenced lock is about to pass faults that only struck while locks were held.
     ///
     /// - Parameter isSearch: see ``TrialEnvironment/isSearch``. Only every fourth round then has one.
-    init?(after seen: Observations, isSearch: Bool) {
+    static func all(after seen: Observations, isSearch: Bool) -> [QuietRepeat] {
         let trial = seen.measured.plan
-        guard trial.isUsersOwn, seen.furtherLosses.isEmpty, !isSearch || trial.seed % 4 == 0 else { return nil }
-        guard seen.history?.fencing != nil, trial.faults.contains(where: \.threatensState) else { return nil }
-        guard Assessment.record(of: seen).verdict.isCorrect else { return nil }
-        plan = Self.withLightLoad(trial, faults: Self.cued(Self.withoutRepetitions(trial.faults)))
+        guard trial.isUsersOwn, !isSearch || trial.seed % 4 == 0 else { return [] }
+        guard seen.history?.fencing != nil, trial.faults.contains(where: \.threatensState) else { return [] }
+        guard Assessment.record(of: seen).verdict.isCorrect else { return [] }
+        // One of the further losses of power comes with no lock held.
+        let needed = all(of: trial).filter { $0.span == .throughout || seen.furtherLosses.isEmpty }
+        guard isSearch else { return needed }
+        return trial.seed % 8 == 0 ? needed.suffix(1) : Array(needed.prefix(1))
+    }
+
+    /// One for each span that makes a difference.
+    static func all(of trial: PlannedTrial) -> [QuietRepeat] {
+        let long = QuietRepeat(of: trial, .throughout)
+        return [QuietRepeat(of: trial, .eachFault)] + (long.withholdsGrants ? [long] : [])
+    }
+
+    var notice: String {
+        let faults = plan.faults.contains { $0.command != nil } ? "the faults and your commands" : "the faults"
+        return "note: held locks can hide a lost fencing counter, so \(faults) are repeated without any"
+    }
+
+    /// Whether the users go on waiting from this fault until the next.
+    func keepsUsers(after place: Int) -> Bool {
+        guard span == .throughout, let next = plan.faults.dropFirst(place + 1).first else { return false }
+        guard next.cue?.event != .served, !next.awaitsHolder else { return false }
+        // A cut that no request meets counts as missed.
+        return plan.faults[place].killsNode || plan.faults[place].restartsNode
+    }
+
+    /// Whether the users wait between two faults while a node runs.
+    private var withholdsGrants: Bool {
+        var down = 0
+        return plan.faults.indices.contains { place in
+            if plan.faults[place].killsNode { down += 1 }
+            if plan.faults[place].restartsNode { down -= 1 }
+            return keepsUsers(after: place) && down < plan.nodes && plan.faults[place + 1].cue != .atOnce
+        }
     }
 
     private static func withLightLoad(_ trial: PlannedTrial, faults: [TimedFault]) -> PlannedTrial {
@@ -47,15 +93,14 @@ struct QuietRepeat {
         return plan
     }
 
-    /// Leaves out the last faults, if they only repeat earlier ones that have all ended.
-    static func withoutRepetitions(_ faults: [TimedFault]) -> [TimedFault] {
-        let texts = Set(faults.map(\.text))
-        var seen: Set<String> = []
+    /// Leaves out the last faults, if they only repeat earlier ones that have come that often and have all ended.
+    static func withoutRepetitions(_ faults: [TimedFault], beyond most: Int = 1) -> [TimedFault] {
+        var wanted = Dictionary(grouping: faults, by: \.text).mapValues { min(most, $0.count) }
         var inForce = 0
         for (place, fault) in faults.enumerated() {
-            seen.insert(fault.text)
+            wanted[fault.text]? -= 1
             inForce += fault.form?.isEnding == true ? -1 : 1
-            if inForce == 0, seen == texts { return Array(faults[...place]) }
+            if inForce == 0, wanted.values.allSatisfy({ $0 <= 0 }) { return Array(faults[...place]) }
         }
         return faults
     }
@@ -80,4 +125,9 @@ struct QuietRepeat {
             return fault
         }
     }
+}
+
+extension TimedFault {
+    fileprivate var killsNode: Bool { form?.killedNode != nil }
+    fileprivate var restartsNode: Bool { form?.isRestart == true }
 }

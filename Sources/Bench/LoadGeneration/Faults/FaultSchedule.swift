@@ -24,6 +24,8 @@ package struct FaultSchedule {
     /// Whether faults with cues have come to their end, and the window should end too.
     package private(set) var isComplete = false
     private let followsEvents: Bool
+    /// Whether the target prepares for each fault, also for one that only ends another.
+    private let preparesAll: Bool
     private var cues: CueWatch
     private var letters: NodeLetters
     /// Why the faults that are left at the end didn't strike.
@@ -53,6 +55,7 @@ package struct FaultSchedule {
         (left, self.start, self.polling) = (plan.faults[...], start, polling)
         active = ActiveFaults(resolver, nodes: nodes)
         followsEvents = plan.followsEvents
+        preparesAll = plan.isQuietRepeat
         cues = CueWatch(window: start..<start + plan.windowNanoseconds)
         letters = NodeLetters(nodes: nodes)
         electionNanoseconds = plan.pace.timeout(.seconds(1))
@@ -126,7 +129,7 @@ package struct FaultSchedule {
             }
             electionDeadline = nil
             left.removeFirst()
-            if next.needsStake { target.prepare(forFault: records.count) }
+            if next.needsStake || preparesAll { target.prepare(forFault: records.count) }
             let continuesLoss = completesLatest(next) && records.last?.failure == nil
             latest = (next, leader)
             let isNamed = letter.map { give($0, to: leader, target) } ?? true

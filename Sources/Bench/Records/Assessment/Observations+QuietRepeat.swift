@@ -6,6 +6,8 @@ package struct QuietObservation: Sendable {
     package var faults: [FaultRecord]
     /// Why it is no evidence; nil if it is.
     package var gap: String?
+    /// Whether these faults alone have led to a violation.
+    package var isCause = false
 
     package init(faults: [FaultRecord] = [], gap: String?) {
         self.faults = faults
@@ -23,12 +25,16 @@ extension Observations {
         guard other.history?.verdicts.contains(where: \.verdict.isViolated) != true else {
             history = other.history
             leaders = []
-            return quietRepeat = QuietObservation(faults: faults, gap: nil)
+            quietRepeat = QuietObservation(faults: faults, gap: nil)
+            quietRepeat?.isCause = true
+            return
         }
         var unstaked = other
         unstaked.load?.heldAcross = nil
         let gap = Evidence(unstaked, Assessment.facts(in: unstaked)).gap ?? other.history?.fencing?.reason
-        quietRepeat = QuietObservation(faults: faults, gap: gap ?? (wasQuiet ? nil : "some locks were never released"))
+        quietRepeat = QuietObservation(
+            faults: (quietRepeat?.faults ?? []) + faults,
+            gap: gap ?? (wasQuiet ? nil : "some locks were never released"))
     }
 }
 

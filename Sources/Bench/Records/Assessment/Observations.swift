@@ -37,7 +37,8 @@ package struct Observations: Sendable {
         var record = TrialRecord(measured)
         record.note(snapshots: snapshots, windowStart: windowStart)
         record.faults = faults
-        let later = furtherLosses.flatMap(\.self) + (quietRepeat?.faults ?? [])
+        let losses = quietRepeat?.isCause == true ? [] : furtherLosses.flatMap(\.self)
+        let later = losses + (quietRepeat?.faults ?? [])
         if !later.isEmpty { record.laterFaults = later }
         record.evidence = evidence
         record.verdicts = history?.verdicts ?? []

@@ -35,15 +35,30 @@ struct QuietRepeatTests {
     @Test("only a user's fenced lock that would pass gets them")
     func need() throws {
         let sound = try fencedLock()
-        #expect(QuietRepeat(after: sound, isSearch: false) != nil)
+        #expect(!QuietRepeat.all(after: sound, isSearch: false).isEmpty)
         let changes: [(inout Observations) -> Void] = [
             { $0.measured.plan.systemFile = nil }, { _ = $0.history?.verdicts.popLast() }, { $0.isInterrupted = true },
         ]
         for change in changes {
             var seen = sound
             change(&seen)
-            #expect(QuietRepeat(after: seen, isSearch: false) == nil)
+            #expect(QuietRepeat.all(after: seen, isSearch: false).isEmpty)
         }
+    }
+
+    @Test(
+        "they come once more without grants between them, if a node runs then",
+        arguments: [
+            (1, "1s kill 0; 2s restart 0", [2]), (3, "1s kill 0", [1]), (3, "1s pause 0; 2s resume 0", [2]),
+            (3, "1s kill 0; 2s restart 0", [2, 2]),
+            (1, "1s kill 0; 2s restart 0; 3s kill 0; 4s restart 0; 5s kill 0; 6s restart 0", [2, 4]),
+            (3, "served kill 0; served restart 0", [2]),
+        ])
+    func spans(nodes: Int, planned: String, counts: [Int]) throws {
+        var plan = try fencedLock().measured.plan
+        plan.nodes = nodes
+        plan.faults = try faults(planned)
+        #expect(QuietRepeat.all(of: plan).map(\.plan.faults.count) == counts)
     }
 
     @Test("a pass needs them to strike while no lock is held, and to break nothing")

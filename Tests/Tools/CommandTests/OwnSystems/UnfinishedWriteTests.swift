@@ -74,6 +74,15 @@ struct UnfinishedWriteTests {
         if way == "sound" { #expect(run.records.first?.laterFaults?.map(\.fault) == ["kill 0", "restart 0"]) }
     }
 
+    @Test("nor does a grant repair it between two restarts", arguments: Tier.sample(1, of: ["shedding", "sound"]))
+    func fencingCounterOfTwoKills(way: String) async throws {
+        let run = try await OwnSystem.run(
+            "\(Self.locks)\noptions: {way: \(way)}\nnodes: 1\nstart: \(OwnSystem.python("one_log.py"))\n",
+            "--think 50ms --warm-up 0s --timeout 20s --lease 4s --fault 'served+200ms kill 0 for 10ms' "
+                + "--fault 'up+500ms kill 0 for 10ms'")
+        #expect(run.result.status == (way == "sound" ? 0 : 4), "\(run.result.testDescription)")
+    }
+
     @Test(
         "a loss meets a rare checkpoint, and a recovery that destroys data too early",
         arguments: Tier.sample(1, of: ["rewriting", "folding", "refolding", "skipping"]))

@@ -8,6 +8,7 @@
 - coalescing: a batch logs only the first row of each key.
 - locking: a request syncs its keys first. If recovery finds no more, they take no write until the next start.
 - forgetful: recovery rebuilds the fencing counter from the locks that are held.
+- shedding: recovery knows that counter, but rewrites the log with only the held locks.
 - throttled: a batch gets no sync within 3 ms of the last one's start.
 - freeing: recovery frees each lock that was ever released.
 - folding: recovery empties the log before the copy that replaces it is synced.
@@ -43,6 +44,11 @@ if stuck:
     os.fdatasync(log)
 if way == "forgetful":
     data["token"] = max((hold[2] for key, hold in data.items() if key.startswith("locks/") and hold), default=0)
+if way == "shedding":
+    holds = [(key, hold) for key, hold in data.items() if key.startswith("locks/") and hold]
+    rows = [("token", max((hold[2] for _, hold in holds), default=0)), *holds]
+    os.ftruncate(log, 0)
+    os.write(log, "".join(json.dumps(row) + "\n" for row in rows).encode())
 lock = threading.Lock()
 waiting = queue.Queue()
 
