@@ -58,6 +58,8 @@ struct QuietRepeat {
         guard span == .throughout, let next = plan.faults.dropFirst(place + 1).first else { return false }
         guard next.cue?.event != .served, !next.awaitsHolder else { return false }
         // A cut that no request meets counts as missed.
+        let latestOfLinks = plan.faults[...place].compactMap(\.form).last { $0.isCut || $0 == .heal }
+        guard latestOfLinks?.isCut != true else { return false }
         return plan.faults[place].killsNode || plan.faults[place].restartsNode
     }
 

@@ -53,6 +53,7 @@ struct QuietRepeatTests {
             (3, "1s kill 0; 2s restart 0", [2, 2]),
             (1, "1s kill 0; 2s restart 0; 3s kill 0; 4s restart 0; 5s kill 0; 6s restart 0", [2, 4]),
             (3, "served kill 0; served restart 0", [2]),
+            (3, "1s partition 0|rest; 1s kill 1; 2s heal", [3]),
         ])
     func spans(nodes: Int, planned: String, counts: [Int]) throws {
         var plan = try fencedLock().measured.plan
