@@ -20,7 +20,7 @@ struct Evidence {
         let gaps = [
             doubt(aboutMalformedAnswers: load.malformedAnswers), unreadWrites(load), blindSpot, lostNode,
             uncheckedFaults, missedFault, failedQuietRepeat, failedLoss(load), idlePowerLoss(load, servers),
-            unansweredKind(load), unfreedLock(load), lostService, longLease(load), unstakedFault(load),
+            unansweredKind(load), longLease(load), unfreedLock(load), lostService, unstakedFault(load),
             unstakedLoss(load),
             shortLease(load), load.divergence,
             stuckKey(load), missingRivals(load, servers),
@@ -159,6 +159,7 @@ struct Evidence {
         return nil
     }
 
+    /// A lease that a kill has orphaned also looks like service that doesn't come back, so this reason comes first.
     private func longLease(_ load: LoadObservation) -> String? {
         guard load.heldAcross == [], record.plan.testsWholeLease else { return nil }
         guard record.plan.workload.leaseNanoseconds > PlannedTrial.longestLeaseWait else { return nil }

@@ -236,6 +236,17 @@ struct AssessmentTests {
         #expect(seen.passes == (seconds == 10))
     }
 
+    @Test("a lease that is too long to wait for is named before the service that it holds up")
+    func longLease() throws {
+        var seen = try ObservedTrial.observations(faults: ObservedTrial.crash) {
+            $1 < 1_020 ? .answered : .failed(.unreachable)
+        }
+        seen.measured.plan.systemFile = "mine.yaml"
+        seen.measured.plan.workload.leaseNanoseconds = .seconds(90)
+        seen.load?.heldAcross = []
+        #expect(seen.assessed.verdict.reason?.contains("use a --lease of at most") == true)
+    }
+
     @Test("a user's system that stays dead after a kill has no verdict")
     func dead() throws {
         var seen = try ObservedTrial.observations(faults: ["1s kill 0"]) {
