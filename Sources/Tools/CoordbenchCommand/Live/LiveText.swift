@@ -28,8 +28,9 @@ enum LiveText {
     /// Formats a running trial in at most `width` columns.
     static func line(of moment: LiveMoment, width: Int) -> String {
         let window = moment.trial.windowNanoseconds
-        // Further losses of power follow the window, and their number isn't known.
-        let isOpenEnded = moment.progress?.stage == .judging && moment.trial.losesPower
+        // Further losses of power follow the window, and their number isn't known. A lease may have to run out.
+        let waitsForLease = moment.trial.family == .locks && moment.trial.testsWholeLease
+        let isOpenEnded = moment.progress?.stage == .judging && (moment.trial.losesPower || waitsForLease)
         var parts: [Part] = []
         if let progress = moment.progress {
             if progress.stage == .measuring, progress.elapsedNanoseconds > window {
