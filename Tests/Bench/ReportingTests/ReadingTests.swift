@@ -125,6 +125,24 @@ struct ReadingTests {
         #expect(FirstFault.sequel(in: ResultRow.all(of: [record])).isEmpty == (start == 1))
     }
 
+    @Test("a wait for lost requests is named if it is far longer than their outage", arguments: [UInt64(1), 5])
+    func lostRequests(seconds: UInt64) throws {
+        let second: UInt64 = 1_000_000_000
+        var record = Fixtures.raft
+        record.plan.faults = [try TimedFault(parsing: "1s kill 0")]
+        record.faults = [FaultRecord(fault: "kill 0", afterNanoseconds: second)]
+        var period = AvailabilityRecord(
+            side: "all", since: "kill 0", fromNanoseconds: second, toNanoseconds: 5 * second, clients: 1, kinds: [],
+            longestSilenceNanoseconds: second, servedShare: 0.5)
+        period.outages = [OutageRecord(second..<2 * second, hasFailures: true)]
+        record.availability = [period]
+        var wait = OutageRecord(second..<(1 + seconds) * second, hasFailures: false)
+        wait.end = .idle
+        record.disruptions = DisruptionRecord(outages: [], partialOutages: [wait], leaders: [], inDoubt: 0)
+        let text = SingleRun(row: ResultRow.all(of: [record])[0]).findings.map(\.text).joined()
+        #expect(text.contains("got no answer, and their users waited") == (seconds == 5), "\(text)")
+    }
+
     @Test("the sides of a later partition aren't named for the first fault")
     func laterPartition() throws {
         var record = Fixtures.partitioned

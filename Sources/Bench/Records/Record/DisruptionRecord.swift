@@ -75,20 +75,31 @@ extension TrialRecord {
     /// A partition's other side is meant to fail, and a lock's users are meant to wait.
     private var partialOutages: [OutageRecord] {
         guard let all = disruptions?.partialOutages, !all.isEmpty, sides.count < 2 else { return [] }
+        let isSwallowed = makeTestOfLostRequests()
+        let isUnusual = makeTestOfOutages()
+        return all.filter {
+            $0.end == .window || (($0.hasFailures || plan.family != .locks) && isUnusual($0) && !isSwallowed($0))
+        }
+    }
+
+    /// A request that was lost in a failover waits for its timeout, which says nothing about the servers.
+    private func makeTestOfLostRequests() -> (OutageRecord) -> Bool {
         let silences = ((sides.first ?? []).flatMap { $0.outages ?? [] } + (disruptions?.outages ?? []))
             .filter { $0.nanoseconds >= OutageRecord.noteworthyNanoseconds }
-        // A request that was lost in a failover waits for its timeout, which says nothing about the servers.
-        func isSwallowed(_ wait: OutageRecord) -> Bool {
+        return { wait in
             wait.end == .idle
                 && silences.contains {
                     $0.fromNanoseconds <= wait.fromNanoseconds &+ 250_000_000
                         && wait.fromNanoseconds <= $0.toNanoseconds
                 }
         }
-        let isUnusual = makeTestOfOutages()
-        return all.filter {
-            $0.end == .window || (($0.hasFailures || plan.family != .locks) && isUnusual($0) && !isSwallowed($0))
-        }
+    }
+
+    /// How long users waited for requests that were lost in an outage; nil unless that is twice the longest outage.
+    package var waitForLostRequests: UInt64? {
+        guard sides.count < 2, plan.family != .locks, let silence = longestSilence?.nanoseconds else { return nil }
+        let waits = (disruptions?.partialOutages ?? []).filter(makeTestOfLostRequests())
+        return waits.map(\.nanoseconds).filter { $0 > 2 * silence }.max()
     }
 
     /// The longest time in which some operations weren't served, if it is clearly longer than any in which none was.

@@ -64,11 +64,18 @@ struct SingleRun {
         if let missed = outage.missed { return [Sentence(text: missed, tone: .doubt)] }
         let hasAnomalies = Figure.anomalies.reading(of: row)?.high ?? 0 > 0 && !row.verdict.isViolated
         let texts = [
-            row.firstFault.map { effect(of: $0, unlessHarmless: outage.noOutage) }, kindOfOutage, laterFaults,
-            outage.overload,
+            row.firstFault.map { effect(of: $0, unlessHarmless: outage.noOutage) }, kindOfOutage, lostRequests,
+            laterFaults, outage.overload,
             hasAnomalies ? conclusion(.anomalies).anomalies.map { "\($0) Its promise allows that." } : nil,
         ]
         return texts.compactMap(\.self).map { Sentence(text: $0) }
+    }
+
+    /// Explains a tail of the latency that is far longer than the outage.
+    private var lostRequests: String? {
+        guard !record.plan.faults.isEmpty, let wait = record.waitForLostRequests else { return nil }
+        return
+            "Some requests from an outage got no answer, and their users waited \(HumanUnits.duration(Double(wait)))."
     }
 
     private var laterFaults: String? {
@@ -86,7 +93,8 @@ struct SingleRun {
     /// Says which operations had the longest outage, if others were served in it.
     private var kindOfOutage: String? {
         let outages = (record.sides.first ?? []).flatMap { $0.outages ?? [] }
-        let whole = outages.filter { $0.kind == nil }.map(\.nanoseconds).max() ?? 0
+        let struck = (record.sides.first ?? []).filter { !$0.since.isEmpty }.flatMap { $0.outages ?? [] }
+        let whole = struck.filter { $0.kind == nil }.map(\.nanoseconds).max() ?? 0
         let silence =
             whole > OutageRecord.noteworthyNanoseconds
             ? " The longest time without any service was \(HumanUnits.duration(Double(whole)))." : ""
