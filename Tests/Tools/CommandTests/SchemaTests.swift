@@ -78,7 +78,9 @@ private struct SchemaFields {
     private typealias Node = [String: Any]
 
     /// Types whose JSON isn't made of their stored properties, and properties that aren't written.
-    private static let exceptions = ["LatencyHistogram", "Timeline", "OperationRecord.knownServedShare"]
+    private static let exceptions = [
+        "LatencyHistogram", "Timeline", "OperationRecord.knownServedShare", "PlannedTrial.isQuietRepeat",
+    ]
 
     private let definitions: [String: Node]
     private(set) var missing: Set<String> = []
