@@ -135,19 +135,25 @@ struct StakedLockTests {
         #expect(StakedLocks.rivals(in: plan, among: 16).sorted() == [0, 1, 2, 3, 5])
     }
 
-    @Test(
-        "after a restart of a user's server, the rival waits for the lease to run",
-        arguments: [(10, 8_000), (10, 9_900), (60, 55_000)] as [(UInt64, UInt64)])
-    func shortenedLease(seconds: UInt64, milliseconds: UInt64) throws {
-        let server = Server()
+    /// A user's server, which is to restart, has been killed while a lock was held.
+    private func stakesAfterKill(of server: Server, leaseSeconds: UInt64) throws -> StakedLocks {
         var plan = try RecordExamples.plan()
         plan.systemFile = "mine.yaml"
-        plan.workload.leaseNanoseconds = .seconds(seconds)
+        plan.workload.leaseNanoseconds = .seconds(leaseSeconds)
         plan.faults = try ["0s kill 0", "1s restart 0"].map(TimedFault.init(parsing:))
         let stakes = StakedLocks(plan, server.requests)
         stakes.place(before: 0, at: 0)
         server.run(until: .milliseconds(20))
         stakes.noteStrike(at: server.now)
+        return stakes
+    }
+
+    @Test(
+        "after a restart of a user's server, the rival waits for the lease to run",
+        arguments: [(10, 8_000), (10, 9_900), (60, 55_000)] as [(UInt64, UInt64)])
+    func shortenedLease(seconds: UInt64, milliseconds: UInt64) throws {
+        let server = Server()
+        let stakes = try stakesAfterKill(of: server, leaseSeconds: seconds)
         server.run(until: .seconds(3))
         stakes.settle(at: server.now) {}
         server.run(until: .milliseconds(milliseconds))
@@ -159,14 +165,7 @@ struct StakedLockTests {
     @Test("a lease that is too long to wait for hasn't tested a restart", arguments: [10, 90] as [UInt64])
     func longLease(seconds: UInt64) throws {
         let server = Server()
-        var plan = try RecordExamples.plan()
-        plan.systemFile = "mine.yaml"
-        plan.workload.leaseNanoseconds = .seconds(seconds)
-        plan.faults = try ["0s kill 0", "1s restart 0"].map(TimedFault.init(parsing:))
-        let stakes = StakedLocks(plan, server.requests)
-        stakes.place(before: 0, at: 0)
-        server.run(until: .milliseconds(20))
-        stakes.noteStrike(at: server.now)
+        let stakes = try stakesAfterKill(of: server, leaseSeconds: seconds)
         stakes.settle(at: server.now) {}
         server.run(until: .seconds(12))
         #expect(stakes.heldAcross == (seconds == 10 ? [0] : []))
@@ -175,14 +174,7 @@ struct StakedLockTests {
     @Test("a rival asks from the restart of a user's server on, which may answer before it has restored its locks")
     func earlyAnswers() throws {
         let server = Server()
-        var plan = try RecordExamples.plan()
-        plan.systemFile = "mine.yaml"
-        plan.workload.leaseNanoseconds = .seconds(10)
-        plan.faults = try ["0s kill 0", "1s restart 0"].map(TimedFault.init(parsing:))
-        let stakes = StakedLocks(plan, server.requests)
-        stakes.place(before: 0, at: 0)
-        server.run(until: .milliseconds(20))
-        stakes.noteStrike(at: server.now)
+        let stakes = try stakesAfterKill(of: server, leaseSeconds: 10)
         server.run(until: .seconds(1))
         server.locked = []
         stakes.noteRestart()
