@@ -192,8 +192,8 @@ struct RingSurvey {
         _ = try owners(in: watched, among: rest, isSample: true, most: Self.churnKeys)
         try watched.add(names[0])
         let stepwise = try owners(in: watched, among: rest + [names[0]], isSample: true, most: Self.churnKeys)
-        compare(
-            "agreement", direct, stepwise, "after a node was replaced, with no lookup between in one, two processes")
+        let subject = "after a node was replaced, two processes that differ only in their earlier lookups"
+        compare("agreement", direct, stepwise, subject)
     }
 
     private mutating func owners(

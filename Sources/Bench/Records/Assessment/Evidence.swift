@@ -21,9 +21,7 @@ struct Evidence {
             doubt(aboutMalformedAnswers: load.malformedAnswers), unreadWrites(load), blindSpot, lostNode,
             uncheckedFaults, missedFault, failedQuietRepeat, failedLoss(load), idlePowerLoss(load, servers),
             unansweredKind(load), longLease(load), unfreedLock(load), lostService, unstakedFault(load),
-            unstakedLoss(load),
-            shortLease(load), load.divergence,
-            stuckKey(load), missingRivals(load, servers),
+            unstakedLoss(load), shortLease(load), load.divergence, stuckKey(load), missingRivals(load, servers),
         ]
         return gaps.compactMap(\.self).first
     }
