@@ -13,7 +13,7 @@ extension ClusterTrial {
         target.lossRole = environment.isSearch ? .sampled : furtherLosses == nil ? .planned : .repeatable
         if let quietUsers {
             target.stake = quietUsers.hold
-            target.afterStrikes = quietUsers.releaseIfDue
+            target.afterStrikes = { [drill = target.drill] in quietUsers.releaseIfDue(beside: drill) }
         }
         let schedule = target.run(schedule(of: plan, from: start))
         quietUsers?.release()

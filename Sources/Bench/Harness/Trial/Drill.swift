@@ -113,6 +113,14 @@ final class Drill {
         }
     }
 
+    /// Whether a command still runs. One that has ended keeps its status for ``failure(of:)``.
+    var isBusy: Bool {
+        running.contains { process in
+            var facts = siginfo_t()
+            return waitid(P_PID, id_t(process), &facts, WEXITED | WNOHANG | WNOWAIT) == 0 && facts.si_signo == 0
+        }
+    }
+
     /// Waits for a command, and says why it has failed; nil if it has succeeded.
     func failure(of number: Int) -> String? {
         let end = deadline ?? MonotonicClock.now() + Self.patience

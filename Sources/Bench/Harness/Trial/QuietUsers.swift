@@ -9,7 +9,7 @@ import Records
 final class QuietUsers {
     /// How long a node that is back gets to fetch its state, once it takes connections.
     private static let rejoiningNanoseconds = UInt64.seconds(1)
-    private static let longestStart = UInt64.seconds(10)
+    private static let longestWait = UInt64.seconds(10)
 
     private let quiet: QuietRepeat
     private let load: TrialLoad
@@ -20,7 +20,7 @@ final class QuietUsers {
     private var areHeld = false
     /// The nodes that run again.
     private var restarted: Set<Int> = []
-    /// Whether a fault has struck while no lock was held.
+    /// Whether a fault that threatens the state has struck while no lock was held.
     private(set) var wasQuiet = false
 
     init(_ quiet: QuietRepeat, of load: TrialLoad, on deployment: any Deployment, _ interruption: Interruption) {
@@ -35,7 +35,7 @@ final class QuietUsers {
         striking = fault
         guard !areHeld else { return }
         areHeld = true
-        guard load.holdUsers() != nil else { return }
+        guard load.holdUsers() != nil, quiet.plan.faults[fault].threatensState else { return }
         // Later faults may come during an outage, which a long wait would stretch.
         let patience = interruption.patience(nanoseconds: wasQuiet ? 0 : 2 * quiet.plan.timeoutNanoseconds)
         while load.status().drainingUsers > 0, !patience.isOver { Pause.milliseconds(5) }
@@ -48,9 +48,11 @@ final class QuietUsers {
     }
 
     /// Is called when all faults that were due have struck.
-    func releaseIfDue() {
+    func releaseIfDue(beside drill: Drill) {
         guard let fault = striking.take(), !quiet.keepsUsers(after: fault) else { return }
-        if quiet.plan.faults[fault].form?.isEnding == true { waitForRejoining(after: fault) }
+        // A command, or a node that is back, takes effect only later.
+        let struck = quiet.plan.faults[fault]
+        if struck.command != nil || struck.form?.isEnding == true { waitForEffect(of: fault, drill) }
         release()
     }
 
@@ -60,12 +62,12 @@ final class QuietUsers {
     }
 
     /// Leaves half of the time until the next fault for grants.
-    private func waitForRejoining(after fault: Int) {
+    private func waitForEffect(of fault: Int, _ drill: Drill) {
         let next = quiet.plan.faults.dropFirst(fault + 1).first?.cue
         let gap = next.flatMap { $0.event == nil ? $0.delayNanoseconds : nil }
-        let whole = interruption.patience(nanoseconds: min(Self.longestStart, (gap ?? .max) / 2))
+        let whole = interruption.patience(nanoseconds: min(Self.longestWait, (gap ?? .max) / 2))
         let isUp = { [deployment] (node: Int) in deployment.abilities.takesConnections?(node) ?? true }
-        while !whole.isOver, !restarted.allSatisfy(isUp) { Pause.milliseconds(10) }
+        while !whole.isOver, drill.isBusy || !restarted.allSatisfy(isUp) { Pause.milliseconds(10) }
         let rest = interruption.patience(nanoseconds: Self.rejoiningNanoseconds)
         while !whole.isOver, !rest.isOver { Pause.milliseconds(10) }
     }

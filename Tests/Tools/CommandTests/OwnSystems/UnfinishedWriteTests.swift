@@ -74,6 +74,15 @@ struct UnfinishedWriteTests {
         if way == "sound" { #expect(run.records.first?.laterFaults?.map(\.fault) == ["kill 0", "restart 0"]) }
     }
 
+    @Test("no lock is held until a repeated command has ended", arguments: Tier.sample(1, of: ["forgetful", "sound"]))
+    func fencingCounterOfCommand(way: String) async throws {
+        let run = try await OwnSystem.run(
+            "\(Self.locks)\noptions: {way: \(way)}\nnodes: 1\nstart: \(OwnSystem.python("one_log.py"))\n",
+            "--think 50ms --warm-up 0s --timeout 20s --duration 6s "
+                + "--fault '500ms run: sleep 1.5; curl -sf http://$COORDBENCH_ADDRESSES/reload'")
+        #expect(run.result.status == (way == "sound" ? 0 : 4), "\(run.result.testDescription)")
+    }
+
     @Test("nor does a grant repair it between two restarts", arguments: Tier.sample(1, of: ["shedding", "sound"]))
     func fencingCounterOfTwoKills(way: String) async throws {
         let run = try await OwnSystem.run(

@@ -7,7 +7,7 @@
 - erasing: a cas syncs the removal of the old value first. A put syncs a harmless row first.
 - coalescing: a batch logs only the first row of each key.
 - locking: a request syncs its keys first. If recovery finds no more, they take no write until the next start.
-- forgetful: recovery rebuilds the fencing counter from the locks that are held.
+- forgetful: recovery, or a request for /reload, rebuilds the fencing counter from the locks that are held.
 - shedding: recovery knows that counter, but rewrites the log with only the held locks.
 - throttled: a batch gets no sync within 3 ms of the last one's start.
 - freeing: recovery frees each lock that was ever released.
@@ -42,11 +42,17 @@ stuck = set(data.pop("locked", None) or [])
 if stuck:
     os.write(log, b'["locked", null]\n')
     os.fdatasync(log)
+
+
+def highest_held_token():
+    return max((hold[2] for key, hold in data.items() if key.startswith("locks/") and hold), default=0)
+
+
 if way == "forgetful":
-    data["token"] = max((hold[2] for key, hold in data.items() if key.startswith("locks/") and hold), default=0)
+    data["token"] = highest_held_token()
 if way == "shedding":
     holds = [(key, hold) for key, hold in data.items() if key.startswith("locks/") and hold]
-    rows = [("token", max((hold[2] for _, hold in holds), default=0)), *holds]
+    rows = [("token", highest_held_token()), *holds]
     os.ftruncate(log, 0)
     os.write(log, "".join(json.dumps(row) + "\n" for row in rows).encode())
 lock = threading.Lock()
@@ -133,6 +139,8 @@ def apply(key, body):
     """Returns the rows and the answer."""
     if key.startswith("locks/"):
         return take_or_release(key, *body.split(" "))
+    if key == "reload":
+        return ([("token", highest_held_token())] if way == "forgetful" else []), (200, "")
     if key == "txn":
         return transact(json.loads(body))
     if body is None:
