@@ -30,7 +30,7 @@ extension Plan {
     }
 
     private var testsLocksLater: Bool {
-        trials.contains { $0.isUsersOwn && $0.family == .locks && $0.faults.contains(where: \.threatensState) }
+        trials.contains { $0.isFromFile && $0.family == .locks && $0.faults.contains(where: \.threatensState) }
     }
 
     /// The settings without a column of their own that a flag gives, or in which trials differ.

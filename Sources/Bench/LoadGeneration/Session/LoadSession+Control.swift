@@ -98,7 +98,7 @@ extension LoadSession {
     ///
     /// A slow load tries a key too rarely to show that it refuses or drops writes.
     func rewriteKeys(at now: UInt64) {
-        guard phase == .epilogue, plan.isUsersOwn, insistsOnReads, !scripts.lacksAnswers, !isInterrupted, !hasRewritten
+        guard phase == .epilogue, plan.isFromFile, insistsOnReads, !scripts.lacksAnswers, !isInterrupted, !hasRewritten
         else { return end(now) }
         hasRewritten = true
         if let visits = service.makeLockVisits() {

@@ -30,11 +30,12 @@ extension LoadSession {
         }
     }
 
-    /// Begins a new period of the ledger, for a fault that leaves the clients alone.
+    /// Begins a new period of the ledger for a user's command, which leaves the clients alone.
     package func beginPeriod(since fault: String) {
         loop.perform { [self] in
             load.recorder.availability?.beginPeriod(since: fault, at: MonotonicClock.now())
             noteStrike()
+            stakes?.noteCommand(at: MonotonicClock.now())
         }
     }
 

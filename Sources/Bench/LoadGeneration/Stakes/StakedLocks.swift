@@ -14,6 +14,7 @@ final class StakedLocks: Stakes {
     private static let settlingNanoseconds = UInt64.seconds(7)
     private static let leastMargin = UInt64.milliseconds(1_500)
     private static let lookNanoseconds = UInt64.milliseconds(5)
+    private static let leastRenewalNanoseconds = UInt64.milliseconds(50)
 
     private let plan: PlannedTrial
     private let requests: StakedLock.Requests
@@ -38,6 +39,7 @@ final class StakedLocks: Stakes {
     /// Whether the earlier locks have been tested since the latest fault, so that the servers should be up.
     private var areEarlierTested = false
     private var latestFault: Int?
+    private var isRenewing = false
     private var hasAged = false
     private var isLeaseTooLong = false
 
@@ -60,7 +62,7 @@ final class StakedLocks: Stakes {
     func place(before fault: Int, at now: UInt64) {
         comingFault = (fault, now)
         isRetaking = isRetaking && fault == latestFault
-        let isServing = all.isEmpty || areEarlierTested
+        let isServing = (all.isEmpty && !isRenewing) || areEarlierTested
         areEarlierTested = false
         ofBlackout = []
         let lease = plan.workload.leaseNanoseconds
@@ -68,11 +70,16 @@ final class StakedLocks: Stakes {
         let isAgain = fault == latestFault
         latestFault = fault
         if let latest = all.last, isAgain ? latest.isWanted : !latest.isOver, now < latest.began + lease / 4 { return }
+        takeNext(at: now, waiting: isServing ? Self.wait.first : Self.wait.later)
+    }
+
+    private func takeNext(at now: UInt64, waiting wait: UInt64, rivals: [Int] = []) {
         guard let lock = newLock(at: now) else { return }
-        deadline = now + plan.pace.timeout(isServing ? Self.wait.first : Self.wait.later)
+        lock.firstRivals = rivals
+        deadline = now + plan.pace.timeout(wait)
         all.append(lock)
         lock.take(at: now, until: deadline)
-        if plan.isUsersOwn, !plan.losesPower, !isRetaking, retaken?.isHeld != true { takeTwice(at: now) }
+        if plan.isFromFile, !plan.losesPower, !isRetaking, retaken?.isHeld != true { takeTwice(at: now) }
     }
 
     /// Stakes a lock that has been released before, as a blackout does.
@@ -189,9 +196,34 @@ final class StakedLocks: Stakes {
         }
     }
 
+    func noteRestart() { all.last(where: \.isHeld)?.addRivals(rivalsOfRestart) }
+
     /// A user's server may answer before it has restored its locks.
-    func noteRestart() {
-        if plan.isUsersOwn { all.last(where: \.isHeld)?.addRivals(rivals.isEmpty ? [0] : rivals) }
+    private var rivalsOfRestart: [Int] {
+        guard plan.isFromFile else { return [] }
+        return rivals.isEmpty ? [0] : rivals
+    }
+
+    func noteCommand(at now: UInt64) {
+        noteRestart()
+        // The sync of a further grant could make up for one that a loss of power is to show as missing.
+        guard latestFault != nil, !isRenewing, !plan.losesPower else { return }
+        isRenewing = true
+        renew(after: now)
+    }
+
+    /// Keeps a lock in the first half of its lease until the load ends, since a command may take effect at any time.
+    private func renew(after time: UInt64) {
+        let lease = plan.workload.leaseNanoseconds
+        requests.setAlarm(time + max(lease / 4, Self.leastRenewalNanoseconds)) { [self] now in
+            guard !hasAged else { return }
+            all.removeAll { $0.isIdle && $0.testedFaults.isEmpty }
+            if !all.contains(where: { $0.isHeld && $0 !== retaken && now < $0.began + lease / 3 }) {
+                isRetaking = false
+                takeNext(at: now, waiting: Self.wait.later, rivals: rivalsOfRestart)
+            }
+            renew(after: now)
+        }
     }
 
     /// All servers know a lock from before the cut. Only a later one shows whether both sides grant locks.

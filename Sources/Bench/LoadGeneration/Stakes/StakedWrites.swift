@@ -207,6 +207,8 @@ final class StakedWrites<Operation>: Stakes {
 
     func noteRestart() {}
 
+    func noteCommand(at now: UInt64) {}
+
     func noteStrike(at now: UInt64) {
         guard let probes, isThreatened else { return }
         isThreatened = false

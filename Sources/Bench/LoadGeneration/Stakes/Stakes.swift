@@ -31,6 +31,9 @@ protocol Stakes: AnyObject {
     /// Notes that a node has been started again.
     func noteRestart()
 
+    /// Notes that a user's command has begun. It may restart a node, now or much later.
+    func noteCommand(at now: UInt64)
+
     /// Tests what is still at stake, once the load has ended.
     func settle(at now: UInt64, then done: @escaping () -> Void)
 

@@ -168,14 +168,21 @@ struct Evidence {
     /// The only server has no lock to remember if every lease ends while it is down.
     private func shortLease(_ load: LoadObservation) -> String? {
         guard load.isForeign, load.heldAcross != nil, record.plan.nodes == 1 else { return nil }
-        for (kill, restart) in zip(record.faults, record.faults.dropFirst()) {
-            guard kill.form?.killedNode != nil, restart.form?.isRestart == true else { continue }
-            // The server needs some time to start.
-            if restart.afterNanoseconds >= kill.afterNanoseconds + record.plan.workload.leaseNanoseconds / 10 * 9 {
-                return "the lease ended while the server was down; use a longer --lease"
-            }
+        // The server needs some time to start.
+        let tooLong = record.plan.workload.leaseNanoseconds / 10 * 9
+        guard downtimes.contains(where: { $0 >= tooLong }) else { return nil }
+        return "the lease ended while the server was down; use a longer --lease"
+    }
+
+    /// The times from a kill to its restart. Under a user's commands, only the outages show those.
+    private var downtimes: [UInt64] {
+        if record.plan.isFromFile, record.plan.hasCommands {
+            return record.availability.flatMap { $0.outages ?? [] }.filter { $0.kind == nil }.map(\.nanoseconds)
         }
-        return nil
+        return zip(record.faults, record.faults.dropFirst()).compactMap { kill, restart in
+            guard kill.form?.killedNode != nil, restart.form?.isRestart == true else { return nil }
+            return restart.afterNanoseconds - min(restart.afterNanoseconds, kill.afterNanoseconds)
+        }
     }
 
     /// Whether some clients had been without service for a while at a time.

@@ -48,7 +48,7 @@ extension Observations {
     /// A product or one of our algorithms may be meant to stay down without its nodes.
     var mustRecover: Bool {
         let plan = measured.plan
-        if plan.isUsersOwn { return true }
+        if plan.isFromFile { return true }
         guard let load, !load.isShortOfNodes, let last = faults.last?.form, last.isEnding else { return false }
         if load.isForeign { return true }
         if case .client = last { return false }

@@ -206,8 +206,11 @@ extension TrialRecord {
 }
 
 extension PlannedTrial {
+    /// Whether a system file describes its servers, whoever has started them.
+    package var isFromFile: Bool { systemFile != nil }
+
     /// Whether it starts the nodes of a system file.
-    package var isUsersOwn: Bool { systemFile != nil && subject.startsNodes }
+    package var isUsersOwn: Bool { isFromFile && subject.startsNodes }
 
     /// False for a user's ring, whose adapter takes far longer than a lookup.
     package var isTimed: Bool { systemFile == nil || subject.hasUsers }

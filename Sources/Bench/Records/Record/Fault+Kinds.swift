@@ -51,8 +51,10 @@ extension PlannedTrial {
     /// How long a rival waits after the load for a lease to run, once in a trial.
     package static let longestLeaseWait = UInt64.seconds(60)
 
-    /// A user's server may restore a lock after a restart, but with too little of its lease.
-    package var testsWholeLease: Bool { isUsersOwn && faults.contains { $0.form?.isRestart == true } }
+    /// A user's server may restore a lock after a restart, but with too little of its lease. Any command may restart it.
+    package var testsWholeLease: Bool {
+        isFromFile && (hasCommands || faults.contains { $0.form?.isRestart == true })
+    }
 
     /// Whether the users can be made to wait before a fault.
     package var holdsUsers: Bool { losesPower || isQuietRepeat }

@@ -182,6 +182,43 @@ struct StakedLockTests {
         #expect(server.overlaps > 0)
     }
 
+    @Test("a rival asks from a drill's command on, if a system file describes the servers", arguments: [false, true])
+    func rivalOfCommand(hasFile: Bool) throws {
+        let server = Server()
+        var plan = try RecordExamples.plan()
+        plan.subject = .external
+        plan.systemFile = hasFile ? "mine.yaml" : nil
+        plan.faults = [try TimedFault(parsing: "0s run: restart")]
+        let stakes = StakedLocks(plan, server.requests)
+        stakes.place(before: 0, at: 0)
+        server.run(until: .milliseconds(20))
+        stakes.noteCommand(at: server.now)
+        server.locked = []
+        server.run(until: .milliseconds(100))
+        #expect((server.overlaps > 0) == hasFile)
+    }
+
+    @Test("a command may take effect at any time until the load ends", arguments: [1, 9, 14, 26] as [UInt64])
+    func lateCommand(seconds: UInt64) throws {
+        let server = Server()
+        var plan = try RecordExamples.plan()
+        plan.workload.leaseNanoseconds = .seconds(10)
+        plan.faults = [try TimedFault(parsing: "0s run: restart")]
+        let stakes = StakedLocks(plan, server.requests)
+        stakes.place(before: 0, at: 0)
+        server.run(until: .milliseconds(20))
+        stakes.noteStrike(at: server.now)
+        stakes.noteCommand(at: server.now)
+        server.run(until: .seconds(seconds))
+        #expect(server.overlaps == 0)
+        server.locked = []
+        server.run(until: .seconds(27))
+        stakes.settle(at: server.now) {}
+        server.run(until: .seconds(40))
+        #expect(server.overlaps > 0)
+        #expect(stakes.heldAcross == [0] && server.holds.isEmpty)
+    }
+
     @Test("a lease that ends during a later fault hasn't tested the earlier one")
     func laterFault() throws {
         let server = Server()
