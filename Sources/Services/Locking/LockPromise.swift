@@ -56,3 +56,5 @@ public struct LockPromise: ServicePromise {
         return parts.joined(separator: ", ")
     }
 }
+
+extension LockPromise: FencingPromise {}

@@ -54,17 +54,19 @@ extension LoadFlags {
             let container = try decoder.container(keyedBy: Key.self)
             fields = try Heading.settings.map { setting in
                 let key = Key(stringValue: setting.flag)
-                guard setting == .judge else { return (setting, try container.decode([String].self, forKey: key)) }
-                return (setting, try container.decode(Bool.self, forKey: key) ? ["off"] : [])
+                guard let flag = setting.switchFlag else {
+                    return (setting, try container.decode([String].self, forKey: key))
+                }
+                return (setting, try container.decode(Bool.self, forKey: key) ? [flag.value] : [])
             }
         }
 
         var customMirror: Mirror {
             let children = Heading.settings.map { setting -> Mirror.Child in
-                guard setting != .judge else {
+                if let flag = setting.switchFlag {
                     return (
                         setting.flag,
-                        Flag<Bool>(wrappedValue: false, name: .customLong("no-judge"), help: ArgumentHelp(setting.help))
+                        Flag<Bool>(wrappedValue: false, name: .customLong(flag.name), help: ArgumentHelp(setting.help))
                     )
                 }
                 let help = ArgumentHelp(

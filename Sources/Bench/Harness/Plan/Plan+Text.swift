@@ -26,7 +26,11 @@ extension Plan {
             + "\n\(turns)\(count), about \(Quantity.describe(nanoseconds: estimatedNanoseconds))"
             + (most.map { ", or up to \($0) times that until the throughput is precise" } ?? "")
             + (hasFurtherLosses ? ", and up to 10 minutes for each trial's further losses of power" : "")
-            + (testsLocksLater ? ", and more to wait out a lease and, for a fenced lock, to repeat the faults" : "")
+            + (testsLocksLater ? ", and more to wait out a lease" + wordsOfRepeat : "")
+    }
+
+    private var wordsOfRepeat: String {
+        trials.allSatisfy(\.lacksQuietDrill) ? "" : " and, for a fenced lock, to repeat the faults"
     }
 
     private var testsLocksLater: Bool {

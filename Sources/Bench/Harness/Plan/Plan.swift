@@ -67,11 +67,19 @@ package struct Plan: Sendable, Codable {
         notes = (scenarios.flatMap(\.notes) + placing + traces.notes + trials.compactMap(MatrixExpansion.memoryWarning))
             .uniqued()
         if given.contains(.durability) { notes += trials.compactMap(Self.warningOfIdleDurability).uniqued() }
+        if trials.contains(where: { Self.cannotPassDrill($0, in: catalogue) }) {
+            notes.append("a fenced lock can't pass this drill; add --repeat-drill if the commands may run again")
+        }
         hasFurtherLosses = trials.contains { trial in
             guard trial.faults.count(where: \.cutsPower) >= trial.nodes else { return false }
             return FurtherLosses(after: trial, isSearch: false) != nil
                 && (try? catalogue.resolve(trial))?.outside != nil
         }
+    }
+
+    private static func cannotPassDrill(_ trial: PlannedTrial, in catalogue: SystemCatalogue) -> Bool {
+        guard trial.lacksQuietDrill, trial.isJudged, let system = try? catalogue.resolve(trial) else { return false }
+        return (system.judging?.promise as? any FencingPromise)?.isFenced == true
     }
 
     private static func warningOfIdleDurability(in trial: PlannedTrial) -> String? {
@@ -109,6 +117,11 @@ package struct Plan: Sendable, Codable {
         if TrialSetting.ofSurroundings.contains(idle.value), trials.contains(where: \.subject.sharesServers) {
             throw ScenarioError(
                 "\(idle.value.name) needs servers that coordbench starts; leave it or connect out", at: idle.place)
+        }
+        if idle.value == .repeatDrill {
+            throw ScenarioError(
+                "only a lock from a system file needs it, under --connect and with a 'run:' fault; leave it out",
+                at: idle.place)
         }
         if idle.value == .threads,
             trials.contains(where: { !$0.subject.hasConnections && TrialSetting.clients.matters(to: $0) })

@@ -1,3 +1,4 @@
+import Deployments
 import LoadGeneration
 import LoopbackRuntime
 import ProtocolKit
@@ -17,12 +18,16 @@ extension ClusterTrial {
         var seen = first
         seen.quietRepeat = QuietObservation(faults: first.quietRepeat?.faults ?? [], gap: "the load didn't begin")
         do {
+            if let loss = first.servers?.losses.first { throw DeploymentError("no command ran, because \(loss)") }
             let trial = try ClusterTrial(system, quiet.plan, own)
             defer { trial.stop() }
-            let users = QuietUsers(quiet, of: trial.load, on: trial.deployment, environment.interruption)
+            try trial.refuseAbsences()
+            let users = QuietUsers(
+                quiet, lengthsOfTrouble: first.lengthsOfTrouble, of: trial.load, on: trial.deployment,
+                environment.interruption)
             trial.quietUsers = users
             if try trial.take(LoadTurn(whole: quiet.plan)) {
-                seen.add(quietRepeat: trial.finish(), wasQuiet: users.wasQuiet)
+                seen.add(quietRepeat: trial.finish(), disturbance: users.disturbance)
                 seen.evidence = trial.keepEvidence(of: seen)
             }
         } catch {
@@ -33,5 +38,12 @@ extension ClusterTrial {
             seen.notes.append("the written history ends before the faults were repeated, so it lacks the violation")
         }
         return seen
+    }
+
+    /// Commands that have left one server down could stop the cluster when they run again.
+    private func refuseAbsences() throws {
+        let present = deployment.abilities.presentAddresses ?? plan.connect
+        guard let absent = plan.connect.first(where: { !present.contains($0) }) else { return }
+        throw DeploymentError("no command ran, because \(absent) doesn't serve")
     }
 }

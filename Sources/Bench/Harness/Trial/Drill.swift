@@ -11,7 +11,7 @@ import UserText
 /// On running servers a command is never killed, and neither is anything that it starts. It may be about to bring a server back.
 final class Drill {
     /// How long commands may go on after the window, in nanoseconds.
-    private static let patience = UInt64.seconds(120)
+    static let patience = UInt64.seconds(120)
 
     private static let leaderName = TimedFault.leaderVariable
     private static let struckName = "COORDBENCH_STRUCK"

@@ -1,16 +1,17 @@
 import ProtocolKit
 import Records
 
-/// A trial's faults once more, on fresh nodes and while no lock is held.
+/// A trial's faults once more, while no lock is held.
 ///
 /// A server may rebuild its fencing counter from the locks that are held. In the window, the load or a staked lock
 /// holds the highest token, and hides that. Fresh nodes let even a kill without a restart be repeated.
+/// A drill has only the user's servers, so it is repeated only if the user allows that.
 struct QuietRepeat {
     /// When the users wait.
     enum Span {
         /// At each fault. Locks are granted between the faults, as by a new leader.
         case eachFault
-        /// Also from a kill or a restart until the next fault, since a grant may repair a counter.
+        /// Also from a kill, a restart or a command until the next fault, since a grant may repair a counter.
         case throughout
     }
 
@@ -33,7 +34,7 @@ struct QuietRepeat {
     /// - Parameter isSearch: see ``TrialEnvironment/isSearch``. Only every fourth round then has one.
     static func all(after seen: Observations, isSearch: Bool) -> [QuietRepeat] {
         let trial = seen.measured.plan
-        guard trial.isUsersOwn, !isSearch || trial.seed % 4 == 0 else { return [] }
+        guard trial.isFromFile, !trial.lacksQuietDrill, !isSearch || trial.seed % 4 == 0 else { return [] }
         guard seen.history?.fencing != nil, trial.faults.contains(where: \.threatensState) else { return [] }
         guard Assessment.record(of: seen).verdict.isCorrect else { return [] }
         // One of the further losses of power comes with no lock held.
@@ -49,7 +50,7 @@ struct QuietRepeat {
     }
 
     var notice: String {
-        let faults = plan.faults.contains { $0.command != nil } ? "the faults and your commands" : "the faults"
+        let faults = plan.isDrill ? "your commands" : plan.hasCommands ? "the faults and your commands" : "the faults"
         return "note: held locks can hide a lost fencing counter, so \(faults) are repeated without any"
     }
 
@@ -60,7 +61,8 @@ struct QuietRepeat {
         // A cut that no request meets counts as missed.
         let latestOfLinks = plan.faults[...place].compactMap(\.form).last { $0.isCut || $0 == .heal }
         guard latestOfLinks?.isCut != true else { return false }
-        return plan.faults[place].killsNode || plan.faults[place].restartsNode
+        let fault = plan.faults[place]
+        return fault.killsNode || fault.restartsNode || fault.command != nil
     }
 
     /// Whether the users wait between two faults while a node runs.

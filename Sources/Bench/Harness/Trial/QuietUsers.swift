@@ -12,6 +12,8 @@ final class QuietUsers {
     private static let longestWait = UInt64.seconds(10)
 
     private let quiet: QuietRepeat
+    /// See ``Observations/lengthsOfTrouble``.
+    private let lengthsOfTrouble: [UInt64]
     private let load: TrialLoad
     private let deployment: any Deployment
     private let interruption: Interruption
@@ -21,10 +23,15 @@ final class QuietUsers {
     /// The nodes that run again.
     private var restarted: Set<Int> = []
     /// Whether a fault that threatens the state has struck while no lock was held.
-    private(set) var wasQuiet = false
+    private var wasQuiet = false
+    private var hasOutwaitedCommand = false
 
-    init(_ quiet: QuietRepeat, of load: TrialLoad, on deployment: any Deployment, _ interruption: Interruption) {
+    init(
+        _ quiet: QuietRepeat, lengthsOfTrouble: [UInt64], of load: TrialLoad, on deployment: any Deployment,
+        _ interruption: Interruption
+    ) {
         self.quiet = quiet
+        self.lengthsOfTrouble = lengthsOfTrouble
         self.load = load
         self.deployment = deployment
         self.interruption = interruption
@@ -47,12 +54,28 @@ final class QuietUsers {
         if let node = fault?.killedNode { restarted.remove(Int(node.rawValue)) }
     }
 
+    /// Why the faults may have met held locks; nil if they haven't.
+    var disturbance: String? {
+        if hasOutwaitedCommand { return "a command hadn't ended when the users went on" }
+        return wasQuiet ? nil : "some locks were never released"
+    }
+
     /// Is called when all faults that were due have struck.
     func releaseIfDue(beside drill: Drill) {
         guard let fault = striking.take(), !quiet.keepsUsers(after: fault) else { return }
-        // A command, or a node that is back, takes effect only later.
+        let next = quiet.plan.faults.dropFirst(fault + 1).first?.cue
+        let gap = next.flatMap { $0.event == nil ? $0.delayNanoseconds : nil }
         let struck = quiet.plan.faults[fault]
-        if struck.command != nil || struck.form?.isEnding == true { waitForEffect(of: fault, drill) }
+        let start = MonotonicClock.now()
+        if struck.command != nil { waitForCommand(at: fault, drill, nanoseconds: gap ?? Drill.patience) }
+        if drill.isBusy {
+            // The next fault mustn't come late, since it may end an outage. So the users wait through it.
+            guard gap == nil else { return }
+            hasOutwaitedCommand = true
+        }
+        // Half of the remaining time is for grants.
+        let left = gap.map { $0 - min($0, MonotonicClock.now() - start) } ?? .max
+        if struck.command != nil || struck.form?.isEnding == true { waitForRejoining(nanoseconds: left / 2) }
         release()
     }
 
@@ -61,13 +84,17 @@ final class QuietUsers {
         areHeld = false
     }
 
-    /// Leaves half of the time until the next fault for grants.
-    private func waitForEffect(of fault: Int, _ drill: Drill) {
-        let next = quiet.plan.faults.dropFirst(fault + 1).first?.cue
-        let gap = next.flatMap { $0.event == nil ? $0.delayNanoseconds : nil }
-        let whole = interruption.patience(nanoseconds: min(Self.longestWait, (gap ?? .max) / 2))
+    /// A command may return before it takes effect. The trial's own window has shown how long that takes.
+    private func waitForCommand(at fault: Int, _ drill: Drill, nanoseconds: UInt64) {
+        let whole = interruption.patience(nanoseconds: nanoseconds)
+        let trouble = interruption.patience(nanoseconds: lengthsOfTrouble.dropFirst(fault).first ?? 0)
+        while !whole.isOver, drill.isBusy || !trouble.isOver { Pause.milliseconds(10) }
+    }
+
+    private func waitForRejoining(nanoseconds: UInt64) {
+        let whole = interruption.patience(nanoseconds: min(Self.longestWait, nanoseconds))
         let isUp = { [deployment] (node: Int) in deployment.abilities.takesConnections?(node) ?? true }
-        while !whole.isOver, drill.isBusy || !restarted.allSatisfy(isUp) { Pause.milliseconds(10) }
+        while !whole.isOver, !restarted.allSatisfy(isUp) { Pause.milliseconds(10) }
         let rest = interruption.patience(nanoseconds: Self.rejoiningNanoseconds)
         while !whole.isOver, !rest.isOver { Pause.milliseconds(10) }
     }

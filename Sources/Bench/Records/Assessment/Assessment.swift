@@ -136,7 +136,8 @@ package enum Assessment {
     /// Counts a drill as missed if it has had no effect although it should have, or may have struck after the window.
     private static func noteUnnoticedDrill(in record: inout TrialRecord, isLate: Bool) {
         guard record.plan.isDrill || isLate, !record.isInterrupted, !record.showsDrill else { return }
-        guard record.faults.allSatisfy({ $0.failure == nil }) else { return }
+        // The clients of a repeat wait while its commands run, and so notice nothing.
+        guard record.faults.allSatisfy({ $0.failure == nil }), isLate || !record.plan.isQuietRepeat else { return }
         let aimed = record.faults.firstIndex { $0.fault.contains(TimedFault.leaderVariable) }
         guard let place = isLate ? record.faults.indices.last : aimed else { return }
         let reason = isLate ? "a command was still running at the window's end" : "it names the leader"

@@ -22,6 +22,7 @@ struct Evidence {
             uncheckedFaults, missedFault, failedQuietRepeat, failedLoss(load), idlePowerLoss(load, servers),
             unansweredKind(load), longLease(load), unfreedLock(load), lostService, unstakedFault(load),
             unstakedLoss(load), shortLease(load), load.divergence, stuckKey(load), missingRivals(load, servers),
+            unrepeatedDrill,
         ]
         return gaps.compactMap(\.self).first
     }
@@ -66,7 +67,14 @@ struct Evidence {
     }
 
     private var failedQuietRepeat: String? {
-        block.quietRepeat?.gap.map { "when the faults were repeated on fresh nodes with no lock held, \($0)" }
+        let repetition =
+            record.plan.isDrill ? "in the repeat of the drill" : "when the faults were repeated on fresh nodes"
+        return block.quietRepeat?.gap.map { "\(repetition) with no lock held, \($0)" }
+    }
+
+    private var unrepeatedDrill: String? {
+        guard record.plan.lacksQuietDrill, block.history?.fencing != nil else { return nil }
+        return "held locks can hide a lost fencing counter; --repeat-drill runs your commands again with none held"
     }
 
     /// The further losses count as evidence only if each has struck, and service has come back.

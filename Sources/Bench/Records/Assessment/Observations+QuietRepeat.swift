@@ -1,6 +1,6 @@
 import Verification
 
-/// What a trial's faults have shown when they were repeated on fresh nodes, while no lock was held.
+/// What a trial's faults have shown when they were repeated while no lock was held.
 package struct QuietObservation: Sendable {
     /// Timed from the start of the trial's own window.
     package var faults: [FaultRecord]
@@ -18,8 +18,8 @@ package struct QuietObservation: Sendable {
 extension Observations {
     /// Takes over the violation that such a repetition has found, or what it lacks for a pass.
     ///
-    /// - Parameter wasQuiet: whether all users had released their locks before one of its faults.
-    package mutating func add(quietRepeat other: Observations, wasQuiet: Bool) {
+    /// - Parameter disturbance: why its faults may have met held locks; nil if they haven't.
+    package mutating func add(quietRepeat other: Observations, disturbance: String?) {
         let faults = other.faults.map { $0.delayed(by: other.windowStart - windowStart) }
         isInterrupted = isInterrupted || other.isInterrupted
         guard other.history?.verdicts.contains(where: \.verdict.isViolated) != true else {
@@ -34,7 +34,23 @@ extension Observations {
         let gap = Evidence(unstaked, Assessment.facts(in: unstaked)).gap ?? other.history?.fencing?.reason
         quietRepeat = QuietObservation(
             faults: (quietRepeat?.faults ?? []) + faults,
-            gap: gap ?? (wasQuiet ? nil : "some locks were never released"))
+            gap: gap ?? disturbance)
+    }
+}
+
+extension Observations {
+    /// For each fault, how long after it the clients last noticed trouble, before the next fault came.
+    package var lengthsOfTrouble: [UInt64] {
+        let outages = measured.availability.flatMap { $0.outages ?? [] } + (measured.disruptions?.partialOutages ?? [])
+        let spans =
+            outages.filter { $0.nanoseconds >= OutageRecord.noteworthyNanoseconds || $0.hasFailures }
+            .map { (from: $0.fromNanoseconds, to: $0.toNanoseconds) }
+            + (measured.disruptions?.leaders ?? []).map { (from: $0.afterNanoseconds, to: $0.afterNanoseconds) }
+        let starts = faults.map(\.afterNanoseconds)
+        return zip(starts, starts.dropFirst() + [.max]).map { start, next in
+            let end = spans.filter { $0.from < next }.map(\.to).max() ?? 0
+            return max(start, min(end, next)) - start
+        }
     }
 }
 

@@ -124,6 +124,8 @@ public struct PlannedTrial: Sendable, Hashable, Codable {
     public var faults: [TimedFault] = []
     /// What is staked before a loss of power besides the kinds of the mix; nil for nothing.
     package var extraWrites: [ExtraWrite]?
+    /// True if the commands of its drill may run again after the window; otherwise nil.
+    package var repeatsDrill: Bool?
     /// Whether it repeats another trial's faults while no lock is held. Such a plan isn't stored.
     package var isQuietRepeat = false
     /// True for a trial in virtual time; nil on sockets.
@@ -155,7 +157,7 @@ public struct PlannedTrial: Sendable, Hashable, Codable {
         case search, clients, inFlight, threads, ranks, workload, warmUpNanoseconds, windowNanoseconds, requests
         case timeoutNanoseconds, isJudged, seed, faults, isSimulated, roundTripNanoseconds, jitterNanoseconds
         case linkBytesPerSecond, regions, syncLatency, diskBytesPerSecond, capacity, paceMilliseconds, retry
-        case connect, pairing, extraWrites
+        case connect, pairing, extraWrites, repeatsDrill
     }
 
     /// Creates a trial with defaults for all other settings.

@@ -3,7 +3,7 @@ import Workload
 
 extension TrialSetting {
     /// The systems, and where they run.
-    static let ofCluster: [TrialSetting] = [systems, nodes, isolation, durability, connect, keyPrefix]
+    static let ofCluster: [TrialSetting] = [systems, nodes, isolation, durability, connect, keyPrefix, repeatDrill]
 
     package static let systems = TrialSetting(
         name: "systems", reading: .init { $0.variant },
@@ -65,4 +65,12 @@ extension TrialSetting {
             + "load touches no other keys, and removes its own at the end.", usual: "coordbench:",
         example: "bench:", number: .one,
         values: { $0.workload.keyPrefix.map { [$0] } ?? [] })
+
+    package static let repeatDrill = TrialSetting(
+        name: "repeat-drill", appliesTo: \.sharesServers, reading: .init(into: \.mayRepeatDrill) { $0.toggle },
+        help:
+            "With --connect: run a drill's commands up to twice more, while no lock is held. A fenced lock from a "
+            + "system file needs that to pass. The commands must bring back all that they stop.",
+        example: "on, off", number: .one, switchFlag: ("repeat-drill", "on"),
+        values: { $0.mayRepeatDrill ? ["on"] : [] })
 }

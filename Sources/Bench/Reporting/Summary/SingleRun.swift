@@ -80,7 +80,7 @@ struct SingleRun {
 
     private var laterFaults: String? {
         if record.hasQuietRepeat {
-            return "After the window, fresh nodes got the faults again with no lock held. The figures leave that out."
+            return "After the window, \(record.wordsOfQuietRepeat). The figures leave that out."
         }
         let losses = (record.laterFaults ?? []).count { $0.form?.powerLoss != nil } / max(1, row.plan.nodes)
         guard losses > 0 else { return nil }

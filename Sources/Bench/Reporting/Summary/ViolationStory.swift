@@ -156,7 +156,7 @@ struct ViolationStory {
             table.caption = (hint + table.caption).trimmed
         }
         if record.hasQuietRepeat {
-            let hint = "This happened after the window, when fresh nodes got the faults again with no lock held. "
+            let hint = "This happened after the window, when \(record.wordsOfQuietRepeat). "
             table.caption = (hint + table.caption).trimmed
         }
         table.columns[1].priority = 1

@@ -53,6 +53,11 @@ package enum ExtraWrite: String, Sendable, Codable {
     case create
 }
 
+/// The promise of a lock service, which may include growing tokens.
+package protocol FencingPromise: ServicePromise {
+    var isFenced: Bool { get }
+}
+
 /// The source of a lock service's load that can take locks beside that load.
 package protocol LockStakingSource: OperationSource {
     /// A user that takes only one lock, which the load never does. The follow-up of a grant is its release.

@@ -49,7 +49,8 @@ struct ConfiguredProduct<System: RealSystem>: ConfiguredSystem {
 
     @inline(never) @_semantics("optimize.sil.specialize.generic.never")
     func connect(_ request: DeploymentRequest) throws -> any Deployment {
-        if request.plan.isDrill, !request.allowsEviction { try inspector(request).admitDrill() }
+        let mayHarm = request.allowsEviction && !request.plan.isQuietRepeat
+        if request.plan.isDrill, !mayHarm { try inspector(request).admitDrill() }
         return try RealDeployment(connecting: product, request, demand(of:))
     }
 

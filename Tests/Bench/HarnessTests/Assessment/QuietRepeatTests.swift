@@ -54,6 +54,7 @@ struct QuietRepeatTests {
             (1, "1s kill 0; 2s restart 0; 3s kill 0; 4s restart 0; 5s kill 0; 6s restart 0", [2, 4]),
             (3, "served kill 0; served restart 0", [2]),
             (3, "1s partition 0|rest; 1s kill 1; 2s heal", [3]),
+            (1, "1s run: restart", [1]), (1, "1s run: restart; 2s run: restart; 3s run: restart", [3, 3]),
         ])
     func spans(nodes: Int, planned: String, counts: [Int]) throws {
         var plan = try fencedLock().measured.plan
@@ -62,17 +63,38 @@ struct QuietRepeatTests {
         #expect(QuietRepeat.all(of: plan).map(\.plan.faults.count) == counts)
     }
 
+    @Test("a drill is repeated only if the user allows that, and otherwise has no pass", arguments: [false, true])
+    func drill(isAllowed: Bool) throws {
+        var seen = try fencedLock()
+        seen.measured.plan.subject = .external
+        seen.measured.plan.faults = try faults("1s run: restart")
+        seen.measured.plan.mayRepeatDrill = isAllowed
+        seen.faults = [FaultRecord(fault: "run: restart", afterNanoseconds: .seconds(1))]
+        #expect(QuietRepeat.all(after: seen, isSearch: false).count == (isAllowed ? 1 : 0))
+        #expect((seen.assessed.verdict.reason?.contains("--repeat-drill") == true) != isAllowed)
+    }
+
+    @Test("the window shows how long after each fault the clients had trouble")
+    func trouble() throws {
+        var seen = try fencedLock()
+        seen.faults = [1, 5, 9].map { FaultRecord(fault: "run: restart", afterNanoseconds: .seconds($0)) }
+        let outages = [3..<4, 6..<10].map { OutageRecord(.seconds($0.lowerBound)..<UInt64.seconds($0.upperBound)) }
+        seen.measured.availability = []
+        seen.measured.disruptions = DisruptionRecord(outages: [], partialOutages: outages, leaders: [], inDoubt: 0)
+        #expect(seen.lengthsOfTrouble == [3, 4, 1].map(UInt64.seconds))
+    }
+
     @Test("a pass needs them to strike while no lock is held, and to break nothing")
     func verdict() throws {
-        func verdict(wasQuiet: Bool = true, _ change: (inout Observations) -> Void = { _ in }) throws -> Verdict {
+        func verdict(disturbance: String? = nil, _ change: (inout Observations) -> Void = { _ in }) throws -> Verdict {
             var seen = try fencedLock()
             var other = seen
             change(&other)
-            seen.add(quietRepeat: other, wasQuiet: wasQuiet)
+            seen.add(quietRepeat: other, disturbance: disturbance)
             return seen.assessed.verdict
         }
         #expect(try verdict().isCorrect)
-        #expect(try verdict(wasQuiet: false).isUnknown)
+        #expect(try verdict(disturbance: "some locks were never released").isUnknown)
         #expect(try verdict { $0.faults[0].failure = "node 0 was down" }.isUnknown)
         #expect(try verdict { $0.load?.lacksRewrites = true }.isUnknown)
         #expect(try verdict { $0.history?.verdicts[0].verdict = .violated(Counterexample(summary: "fell")) }.isViolated)

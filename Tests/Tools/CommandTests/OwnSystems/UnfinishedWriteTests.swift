@@ -78,7 +78,7 @@ struct UnfinishedWriteTests {
     func fencingCounterOfCommand(way: String) async throws {
         let run = try await OwnSystem.run(
             "\(Self.locks)\noptions: {way: \(way)}\nnodes: 1\nstart: \(OwnSystem.python("one_log.py"))\n",
-            "--think 50ms --warm-up 0s --timeout 20s --duration 6s "
+            "--warm-up 0s --timeout 20s --lease 4s --duration 6s "
                 + "--fault '500ms run: sleep 1.5; curl -sf http://$COORDBENCH_ADDRESSES/reload'")
         #expect(run.result.status == (way == "sound" ? 0 : 4), "\(run.result.testDescription)")
     }
