@@ -36,13 +36,17 @@ extension Inspector {
     }
 
     /// Throws if a member is down or in trouble, even one that isn't under `--connect`.
-    package func admitDrill() throws {
+    ///
+    /// - Parameter areLinked: false for independent servers, which needn't agree.
+    package func admitDrill(areLinked: Bool) throws {
         let first = look()
         guard first.isReached else { return }
         // Some products learn of the other members with their findings.
         _ = findings(on: first)
         let second = look()
-        if let split = Disagreement.all(among: second.views).first(where: Disagreement.all(among: first.views).contains)
+        if areLinked,
+            let split = Disagreement.all(among: second.views).first(
+                where: Disagreement.all(among: first.views).contains)
         {
             throw DeploymentError(
                 "\(split.words), so a drill could stop the cluster; repair that first, or add --allow-harm")

@@ -49,8 +49,10 @@ struct ConfiguredProduct<System: RealSystem>: ConfiguredSystem {
 
     @inline(never) @_semantics("optimize.sil.specialize.generic.never")
     func connect(_ request: DeploymentRequest) throws -> any Deployment {
-        let mayHarm = request.allowsEviction && !request.plan.isQuietRepeat
-        if request.plan.isDrill, !mayHarm { try inspector(request).admitDrill() }
+        if request.plan.isDrill, !request.allowsEviction {
+            let count = request.plan.connect.count
+            try inspector(request).admitDrill(areLinked: count == 1 || product.hasLinks(among: count))
+        }
         return try RealDeployment(connecting: product, request, demand(of:))
     }
 

@@ -106,6 +106,18 @@ struct DrillServerTests {
         }
     }
 
+    @Test("the independent servers of Redlock are no split cluster")
+    func independentServers() async throws {
+        try await OwnServers.with { own in
+            var addresses: [String] = []
+            for _ in 0..<3 { addresses.append("127.0.0.1:\(try await own.redis())") }
+            let run = try await RealRun(
+                "redis-server-redlock --connect \(addresses.joined(separator: ",")) --rate 20 --warm-up 0s "
+                    + "--duration 1s --fault '100ms run: true'")
+            #expect(run.records.first?.faults.map(\.failure) == [nil], "\(run.result.testDescription)")
+        }
+    }
+
     @Test("an outage that no fault has caused is told with its time, its length and its losses")
     func unplanned() async throws {
         try await OwnServers.with { own in
