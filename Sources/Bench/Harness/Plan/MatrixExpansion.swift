@@ -174,7 +174,8 @@ struct MatrixExpansion {
         if !TrialSetting.transaction.matters(to: trial) { trial.workload.transaction = nil }
         trial.faults = try faults(trial, system)
         try normalise(&trial, one, entry)
-        if matrix.mix.isEmpty, trial.losesPower { trial.extraWrites = system.outside?.extraWrites }
+        let stakesEachKind = trial.losesPower || (trial.isFromFile && trial.faults.contains(where: \.threatensState))
+        if matrix.mix.isEmpty, stakesEachKind { trial.extraWrites = system.outside?.extraWrites }
         let threads = min(one.threads.first?.value ?? 1, trial.clients)
         if threads > 1, TrialSetting.threads.matters(to: trial) { trial.threads = threads }
         try checkEmulation(&trial, one, system, at: place)

@@ -48,7 +48,9 @@ final class SideRequests<ProvidedService: Service> {
                 session.loop.alarms.set(at: $0, $1)
             }
             let mustConverge = session.comparesReplicas && plan.nodes > 1
-            return StakedWrites<Operation>(of: source, plan, probes: mustConverge ? probes : nil) {
+            return StakedWrites<Operation>(
+                of: source, plan, probes: mustConverge ? probes : nil, isEventual: session.comparesReplicas
+            ) {
                 [self] operation, place, done in
                 send(operation, by: place % session.share.clients.count) { answer, _ in
                     if case .answered = answer { done(true) } else { done(false) }

@@ -50,19 +50,22 @@ final class StakedWrites<Operation>: Stakes {
     private var deadline: UInt64 = 0
     private var latest: UInt64 = 0
     private let probes: Probes?
+    /// Whether a fault gets a write of each kind. A user's recovery may replay only some. A blackout has its own.
+    private let stakesEachKind: Bool
     /// Whether the next strike is that of a fault which may make servers lose state.
     private var isThreatened = false
     private var isSettled = false
 
     /// Nil if the load has no such writes.
     init?<Source: WriteStakingSource>(
-        of source: Source.Type, _ plan: PlannedTrial, probes: Probes?, send: @escaping Send
+        of source: Source.Type, _ plan: PlannedTrial, probes: Probes?, isEventual: Bool = false, send: @escaping Send
     ) {
         let extras = plan.extraWrites ?? []
         series = { source.stakedWrites($0, options: plan.workload, with: extras).compactMap { $0 as? Stake } }
         guard let first = series(0).first else { return nil }
         placed = [first]
         self.probes = probes
+        stakesEachKind = plan.isFromFile && !plan.losesPower && !isEventual
         self.send = send
         self.plan = plan
         waitNanoseconds = .milliseconds(20) + 4 * plan.paceOfSurroundings.nanoseconds
@@ -87,11 +90,36 @@ final class StakedWrites<Operation>: Stakes {
         guard now > latest + 5 * waitNanoseconds, hasRoom, let next = nextSeries().first else {
             return
         }
-        placed.append(next)
         // After the first fault the servers may be down, and waiting would prolong that.
         deadline = now + waitNanoseconds + (latest == 0 ? .milliseconds(230) : 0)
         latest = now
-        send(next.write, placed.count - 1) { [self] _ in if latest == now { deadline = 0 } }
+        let chains = [[next]] + (stakesEachKind ? chainsOfOtherKinds() : [])
+        var open = chains.count
+        for chain in chains {
+            write(chain[...]) { [self] in
+                open -= 1
+                if open == 0, latest == now { deadline = 0 }
+            }
+        }
+    }
+
+    /// For each kind but the first, a write with a key of its own, after the one that gives that key its state.
+    private func chainsOfOtherKinds() -> [[Stake]] {
+        series(seriesCount).indices.dropFirst().compactMap { kind in
+            let own = seriesOfBatch()
+            guard own.indices.contains(kind) else { return nil }
+            return [own[kind].precursor, kind].compactMap { $0.map { own[$0] } }
+        }
+    }
+
+    /// Sends each write when the one before has been answered.
+    private func write(_ chain: ArraySlice<Stake>, by client: Int? = nil, then done: @escaping () -> Void) {
+        guard !isSettled, let next = chain.first else { return done() }
+        placed.append(next)
+        let client = client ?? placed.count - 1
+        send(next.write, client) { [self] isAnswered in
+            if isAnswered { write(chain.dropFirst(), by: client, then: done) } else { done() }
+        }
     }
 
     func placeEarly(at now: UInt64) {
@@ -230,4 +258,5 @@ final class StakedWrites<Operation>: Stakes {
     }
 
     var heldAcross: Set<Int>? { nil }
+    var hasLapsed: Bool { false }
 }

@@ -122,10 +122,10 @@ public struct PlannedTrial: Sendable, Hashable, Codable {
     public var seed: UInt64 = 1
     /// Faults during the window, by time.
     public var faults: [TimedFault] = []
-    /// What is staked before a loss of power besides the kinds of the mix; nil for nothing.
+    /// What is staked before a fault besides the kinds of the mix; nil for nothing.
     package var extraWrites: [ExtraWrite]?
-    /// True if the commands of its drill may run again after the window; otherwise nil.
-    package var repeatsDrill: Bool?
+    /// The user's command that says whether the servers can take the drill again; nil if it mustn't be repeated.
+    package var drillCheck: String?
     /// Whether it repeats another trial's faults while no lock is held. Such a plan isn't stored.
     package var isQuietRepeat = false
     /// True for a trial in virtual time; nil on sockets.

@@ -1,0 +1,28 @@
+import KeyValue
+import ProtocolKit
+import Records
+import Testing
+import Workload
+
+@testable import LoadGeneration
+
+@Suite("The writes that are staked on a fault")
+struct StakedWriteTests {
+    @Test("on a user's store, each kind is the last write of some key", arguments: [false, true])
+    func kinds(hasFile: Bool) throws {
+        var plan = PlannedTrial(
+            variant: "any", subject: .cluster, family: .consensus, nodes: 1,
+            workload: WorkloadOptions(mix: try OperationMix(parsing: "put=1,cas=1")))
+        plan.systemFile = hasFile ? "mine.yaml" : nil
+        plan.extraWrites = [.delete]
+        let writes = StakedWrites<KeyValueCommand>(of: KeyValueSource.self, plan, probes: nil) { _, _, then in
+            then(true)
+        }
+        let stakes = try #require(writes)
+        stakes.place(before: 0, at: .seconds(1))
+        let last = Dictionary(stakes.placed.map { ($0.shellCommand, $0.kind) }) { $1 }
+        let others = hasFile ? ["a put of an old key", "a cas", "a delete"] : []
+        #expect(Set(last.values) == Set(["a put of a new key"] + others))
+        #expect(!stakes.isPlacing(at: .seconds(1)))
+    }
+}
