@@ -37,6 +37,11 @@ struct FaultScheduleTests {
             nodes.filter { $0 > 0 || time >= 120 }.map { ($0, $0 > 0 ? 200 : time) }
         }
 
+        func start(_ command: TimedFault) throws {
+            applied.append("\(time) \(command.text)")
+            now += .milliseconds(applyTime)
+        }
+
         func apply(_ fault: Fault) throws {
             if refuses { throw Refused() }
             applied.append("\(time) \(fault)")
@@ -62,8 +67,17 @@ struct FaultScheduleTests {
             }
             cluster.now = max(cluster.now, min(.seconds(2), schedule.nextTime(after: cluster.now)))
         }
+        schedule.runOverdueCommands(cluster)
         schedule.end(cluster)
         return schedule.records
+    }
+
+    @Test("a command that another has delayed beyond the window still runs, but counts as missed")
+    func overdueCommand() throws {
+        cluster.applyTime = 250
+        let records = try run("1800ms run: start a; 1900ms run: start b")
+        #expect(cluster.applied == ["1800 run: start a", "2050 run: start b"])
+        #expect(records.map { $0.failure == nil } == [true, false])
     }
 
     @Test("a fault that names the leader waits for the election, and dead nodes aren't asked")

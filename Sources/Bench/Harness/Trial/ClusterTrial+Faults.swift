@@ -23,6 +23,7 @@ extension ClusterTrial {
         seen.load?.isDrillLate = target.drill.hasOutlastedWindow
         load.tell(.reconnect)
         if plan.isDrill, let warning = Drill.warning(about: seen.faults) { environment.note(warning) }
+        if let notice = target.drill.noticeOfRunningCommands { environment.note(notice) }
     }
 
     /// Tests each recovery, and cuts the power again for as long as that tests something new. The figures must have

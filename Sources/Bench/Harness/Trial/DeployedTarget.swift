@@ -20,7 +20,7 @@ struct DeployedTarget: FaultTarget {
     let endWindow: () -> Void
     let drill: Drill
     /// Applies a fault to the clients. A command has only its text.
-    let strike: (_ text: String, Fault?) -> Void
+    var strike: (_ text: String, Fault?) -> Void
 
     /// Runs a schedule until the window ends. Then ends cuts and pauses, so that the judge can read the final state.
     func run(_ schedule: consuming FaultSchedule) -> FaultSchedule {
@@ -36,6 +36,11 @@ struct DeployedTarget: FaultTarget {
         }
         if schedule.isComplete { endWindow() }
         while !waitForEnd(.max) {}
+        if !drill.isInterrupted {
+            var afterWindow = self
+            afterWindow.strike = { _, _ in }
+            schedule.runOverdueCommands(afterWindow)
+        }
         let armed = schedule.end(self)
         try? deployment.apply(.heal)
         for node in schedule.pausedNodes { try? deployment.apply(.resume(node)) }

@@ -113,12 +113,27 @@ final class Drill {
         }
     }
 
-    /// Whether a command still runs. One that has ended keeps its status for ``failure(of:)``.
-    var isBusy: Bool {
-        running.contains { process in
-            var facts = siginfo_t()
-            return waitid(P_PID, id_t(process), &facts, WEXITED | WNOHANG | WNOWAIT) == 0 && facts.si_signo == 0
-        }
+    var isInterrupted: Bool { interruption.isRequested }
+
+    /// Names the commands that go on after the trial; nil if all have ended.
+    var noticeOfRunningCommands: String? {
+        guard cluster == nil, !running.isEmpty else { return nil }
+        let numbers = running.sorted().map(String.init).listed()
+        return "the drill goes on as process \(numbers), which may still stop or start a server"
+    }
+
+    /// Whether a command still runs.
+    var isBusy: Bool { running.contains { ending(of: $0)?.si_signo == 0 } }
+
+    /// Whether a command has ended, and not with success.
+    var hasFailure: Bool {
+        running.compactMap(ending).contains { $0.si_signo != 0 && $0._sifields._sigchld.si_status != 0 }
+    }
+
+    /// It has no signal while the process runs. The process keeps its status for ``failure(of:)``.
+    private func ending(of process: pid_t) -> siginfo_t? {
+        var facts = siginfo_t()
+        return waitid(P_PID, id_t(process), &facts, WEXITED | WNOHANG | WNOWAIT) == 0 ? facts : nil
     }
 
     /// Waits for a command, and says why it has failed; nil if it has succeeded.
@@ -128,7 +143,9 @@ final class Drill {
         var (status, isTold) = (Int32(0), false)
         while waitpid(processes[number], &status, WNOHANG) == 0 {
             hasOutlastedWindow = true
-            guard MonotonicClock.now() < end, !interruption.isRequested else {
+            // It has struck, and the trial has no verdict anyway.
+            guard !interruption.isRequested else { return nil }
+            guard MonotonicClock.now() < end else {
                 return "it hadn't ended, and goes on as process \(processes[number])"
             }
             if !isTold { interruption.report("waiting for command \(number + 1) of the drill to end") }
@@ -136,10 +153,14 @@ final class Drill {
             Pause.milliseconds(20)
         }
         running.remove(processes[number])
-        guard status != 0 else { return nil }
-        let last = ProcessGroup.lastLines(of: output(of: number)).split(separator: "\n").last
+        return status == 0 ? nil : "it " + Self.words(ofStatus: status, output: output(of: number))
+    }
+
+    /// Says how a command has ended, with the last line in the file of its output.
+    static func words(ofStatus status: Int32, output: String) -> String {
+        let last = ProcessGroup.lastLines(of: output).split(separator: "\n").last
         let said = last.map { ": \(KnownSecrets.masked(Printable.line(String($0.trimmed.prefix(200)))))" } ?? ""
-        return "it ended \(ProcessGroup.words(of: status))\(said)"
+        return "ended \(ProcessGroup.words(of: status))\(said)"
     }
 
     /// Says that a drill has ended between two of its commands, which may have left a server down; otherwise nil.

@@ -166,6 +166,16 @@ package struct FaultSchedule {
         cues.note(records[last].failure == nil ? records[last].form : nil, at: target.now)
     }
 
+    /// Starts the commands that an earlier fault has delayed beyond the window, since they may bring a server back.
+    package mutating func runOverdueCommands(_ target: any FaultTarget) {
+        while !followsEvents, !commands.isEmpty, left.first?.command != nil, nextDue <= target.now {
+            run(left.removeFirst(), target)
+            guard let last = records.indices.last, records[last].failure == nil else { continue }
+            records[last].failure = "it began only after the window; raise --duration"
+            records[last].wasReached = false
+        }
+    }
+
     /// Completes the records at the window's end.
     ///
     /// - Returns: the nodes that were to die, and may still do so.
