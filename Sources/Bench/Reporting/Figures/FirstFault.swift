@@ -110,7 +110,10 @@ struct FirstFault {
     static func sequel(in rows: [ResultRow]) -> String {
         let faults = rows.flatMap(\.records).compactMap(FirstFault.init)
         let isProlonged = faults.contains { $0.isOutageProlonged || $0.isPartialOutageLater }
-        return isProlonged || Figure.laterOutage.isShown(for: rows) ? " and more faults followed" : ""
+        guard isProlonged || Figure.laterOutage.isShown(for: rows) else { return "" }
+        // A command's words have no verb.
+        let areCommands = faults.allSatisfy { TimedFault.command(in: $0.fault.fault) != nil }
+        return areCommands ? " and later faults" : " and more faults followed"
     }
 
     /// The hold of a lock, if it makes up most of ``outage``; otherwise nil.
