@@ -66,6 +66,7 @@ package final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind 
             interruption.request()
             for session in sessions { session.interrupt() }
         case .stake(let fault): for session in sessions(first: true) { session.stake(before: fault) }
+        case .probeLock(let client): for session in sessions(first: true) { session.probeLock(by: client) }
         case .testRecovery(let isWide): for session in sessions(first: true) { session.testRecovery(isWide: isWide) }
         case .beginBlackout: for session in sessions { session.beginBlackout() }
         case .writeInBlackout(let role): for session in sessions(first: true) { session.writeInBlackout(role) }

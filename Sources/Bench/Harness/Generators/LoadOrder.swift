@@ -12,6 +12,7 @@ package enum LoadOrder: Sendable, Codable {
     case interrupt
     /// Puts the promise at stake in the fault with this position in the plan.
     case stake(before: Int)
+    case probeLock(client: Int)
     case testRecovery(isWide: Bool)
     /// The next six are for the time in which all nodes are about to lose power.
     case beginBlackout

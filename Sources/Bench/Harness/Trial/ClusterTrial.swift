@@ -297,6 +297,7 @@ extension ClusterTrial {
         seen.load?.hasLoneWriter = status.hasLoneWriter
         seen.load?.lacksRewrites = status.lacksRewrites
         seen.load?.heldAcross = status.heldAcross
+        seen.load?.hasLapsedStakes = status.hasLapsedStakes
         seen.load?.divergence = status.divergence
         seen.load?.malformedAnswers = status.malformedAnswers
         return status

@@ -50,6 +50,8 @@ extension LoadSession {
         loop.perform { [self] in stakes?.place(before: fault, at: MonotonicClock.now()) }
     }
 
+    package func probeLock(by client: Int) { loop.perform { [self] in lockProbe?.send(by: client) } }
+
     private func side(ofClient client: Int) -> Int { load.recorder.availability?.side(ofClient: client) ?? 0 }
 
     func beginProbes() {

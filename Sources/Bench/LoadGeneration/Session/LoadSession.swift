@@ -27,6 +27,8 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
     var stakes: (any Stakes)?
     /// Nil unless a fault pauses the holder of a user's own lock.
     var lateRelease: LateRelease?
+    /// Nil unless the trial repeats faults while no lock is held.
+    var lockProbe: LockProbe?
     /// Nil unless all nodes are about to lose power.
     var blackout: Blackout?
     var leadUp: PowerLossLeadUp?

@@ -57,6 +57,10 @@ package struct LoadStatus: Sendable, Codable {
     package var blackoutWrites: BlackoutWrites?
     /// See ``Stakes/heldAcross``.
     package var heldAcross: Set<Int>?
+    /// See ``Stakes/hasLapsed``.
+    package var hasLapsedStakes = false
+    /// See ``LockProbe/isServed``.
+    package var isProbeServed: Bool?
     package var divergence: String?
     package var overtime: [String: OvertimeCount] = [:]
     /// See ``FaultTarget/isServing``.
@@ -91,6 +95,8 @@ package struct LoadStatus: Sendable, Codable {
         blackoutWrites = blackoutWrites ?? other.blackoutWrites
         isServing = isServing || other.isServing
         heldAcross = heldAcross ?? other.heldAcross
+        hasLapsedStakes = hasLapsedStakes || other.hasLapsedStakes
+        isProbeServed = isProbeServed ?? other.isProbeServed
         divergence = divergence ?? other.divergence
         plansSecondTries = plansSecondTries || other.plansSecondTries
         noticeOfUndoing = noticeOfUndoing ?? other.noticeOfUndoing
@@ -162,7 +168,8 @@ extension LoadSession {
             isWritingInRow: blackout?.row != nil, witnesses: blackout?.allWitnesses.count ?? 0,
             drainingUsers: drainingUsers,
             blackoutProgress: blackout?.progress, blackoutKind: blackout?.kind, blackoutWrites: blackoutWrites,
-            heldAcross: stakes?.heldAcross, divergence: divergence, overtime: recorder.overtime ?? [:],
+            heldAcross: stakes?.heldAcross, hasLapsedStakes: stakes?.hasLapsed == true,
+            isProbeServed: lockProbe?.isServed, divergence: divergence, overtime: recorder.overtime ?? [:],
             isServing: recorder.availability?.isServing == true,
             plansSecondTries: phase == .rest && sendsSecondTries && service.doubtingJudge != nil,
             noticeOfUndoing: hasTriesToUndo ? service.doubtingJudge?.noticeOfUndoing(during: service.latestTries) : nil,

@@ -140,6 +140,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         guard seat.share.generator == 0, plan.isJudged, isThreatened || releasesLate else { return session }
         side = SideRequests(of: session) { [invoke] in invoke($0, $1, $2, $3) }
         if releasesLate { session.lateRelease = side?.makeLateRelease() }
+        if plan.isQuietRepeat { session.lockProbe = side?.makeLockProbe() }
         if isThreatened { session.stakes = side?.makeStakes(promise: promise) }
         session.leadUp = PowerLossLeadUp(plan)
         stakedWrites = session.stakes as? StakedWrites<Operation>

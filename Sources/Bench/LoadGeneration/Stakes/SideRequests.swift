@@ -75,6 +75,13 @@ final class SideRequests<ProvidedService: Service> {
         return LateRelease(lease: session.plan.workload.leaseNanoseconds, lockRequests(from: source))
     }
 
+    /// Nil if the service has no locks.
+    @inline(never) @_semantics("optimize.sil.specialize.generic.never")
+    func makeLockProbe() -> LockProbe? {
+        guard let source = ProvidedService.Source.self as? any LockStakingSource.Type else { return nil }
+        return LockProbe(lockRequests(from: source))
+    }
+
     private func lockRequests(from source: any LockStakingSource.Type) -> StakedLock.Requests {
         let options = session.plan.workload
         return StakedLock.Requests(

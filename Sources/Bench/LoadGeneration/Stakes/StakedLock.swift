@@ -24,7 +24,6 @@ final class StakedLock {
 
     /// Faults within this time count as one.
     private static let togetherNanoseconds = UInt64.milliseconds(500)
-    private static let retryNanoseconds = UInt64.milliseconds(20)
     private static let leastWaitNanoseconds = UInt64.milliseconds(100)
     /// Holds that only touch don't overlap, so a rival's lasts a moment.
     private static let holdNanoseconds = UInt64.milliseconds(1)
@@ -52,6 +51,8 @@ final class StakedLock {
     private(set) var challengeTime: UInt64 = 0
     /// Whether a rival that asks that late goes on until the lease ends.
     var isTestedToEnd = false
+    /// The pause before a user asks again.
+    var retryNanoseconds = UInt64.milliseconds(20)
     private var leaseEnd: UInt64 = 0
     /// Counts up with each attempt, since a fault may have cut a client off.
     var client = 0
@@ -78,6 +79,8 @@ final class StakedLock {
 
     var isWanted: Bool { state == .wanted }
     var isHeld: Bool { state == .held }
+    /// Whether it is held, even if the rival has begun to ask.
+    var isAtStake: Bool { release != nil }
     /// Whether the judge has all that it will get.
     var isOver: Bool { state == .released && releases == 0 && !(isHandingOver && acquisitions > 0) }
     var isIdle: Bool { isOver && acquisitions == 0 }
@@ -98,7 +101,7 @@ final class StakedLock {
         }
         acquire(lock, as: Self.firstEarlyUser + slot, by: client) { [self] granted, now in
             guard let granted else {
-                return requests.setAlarm(now + Self.retryNanoseconds) { _ in self.askDuringFault(by: client) }
+                return requests.setAlarm(now + retryNanoseconds) { _ in self.askDuringFault(by: client) }
             }
             askingClients.remove(client)
             send { ended in self.requests.setAlarm(now + Self.holdNanoseconds) { _ in granted(ended) } }
@@ -113,7 +116,7 @@ final class StakedLock {
         acquire(lock, as: 2 * slot) { [self] granted, now in
             client += 1
             guard let granted else {
-                return requests.setAlarm(now + Self.retryNanoseconds) { self.take(at: $0, until: deadline) }
+                return requests.setAlarm(now + retryNanoseconds) { self.take(at: $0, until: deadline) }
             }
             guard state == .wanted else { return send(granted) }
             state = .held
@@ -180,7 +183,7 @@ final class StakedLock {
 
     private func tryAgain(after now: UInt64) {
         client += 1
-        requests.setAlarm(now + Self.retryNanoseconds) { self.takeFreeLock(at: $0) }
+        requests.setAlarm(now + retryNanoseconds) { self.takeFreeLock(at: $0) }
     }
 
     /// Servers that grant nothing until the lease ends have kept the promise through the latest faults. After earlier

@@ -14,6 +14,7 @@ final class StakedLocks: Stakes {
     private static let settlingNanoseconds = UInt64.seconds(7)
     private static let leastMargin = UInt64.milliseconds(1_500)
     private static let lookNanoseconds = UInt64.milliseconds(5)
+    private static let longestRetryNanoseconds = UInt64.milliseconds(200)
     private static let leastRenewalNanoseconds = UInt64.milliseconds(50)
 
     private let plan: PlannedTrial
@@ -40,6 +41,7 @@ final class StakedLocks: Stakes {
     private var areEarlierTested = false
     private var latestFault: Int?
     private var isRenewing = false
+    private(set) var hasLapsed = false
     private var hasAged = false
     private var isLeaseTooLong = false
 
@@ -217,6 +219,7 @@ final class StakedLocks: Stakes {
         let lease = plan.workload.leaseNanoseconds
         requests.setAlarm(time + max(lease / 4, Self.leastRenewalNanoseconds)) { [self] now in
             guard !hasAged else { return }
+            if !all.contains(where: \.isAtStake) { hasLapsed = true }
             all.removeAll { $0.isIdle && $0.testedFaults.isEmpty }
             if !all.contains(where: { $0.isHeld && $0 !== retaken && now < $0.began + lease / 3 }) {
                 isRetaking = false
@@ -240,6 +243,11 @@ final class StakedLocks: Stakes {
         guard let slot = freeSlot else { return nil }
         let lease = plan.workload.leaseNanoseconds
         let lock = StakedLock(slot: slot, lease: lease, timeout: plan.timeoutNanoseconds, requests, at: now)
+        if plan.isDrill, let rate = plan.offeredPerSecond {
+            // On running servers, a few rivals together ask about as often as the load.
+            let pause = UInt64(min(4e9 / rate, Double(Self.longestRetryNanoseconds)))
+            lock.retryNanoseconds = max(lock.retryNanoseconds, pause)
+        }
         if plan.testsWholeLease {
             lock.marginNanoseconds = min(lock.marginNanoseconds, Self.leastMargin)
             lock.isTestedToEnd = true

@@ -39,6 +39,9 @@ protocol Stakes: AnyObject {
 
     /// The faults across which a lock was held, and then asked for by another user; nil for a service without locks.
     var heldAcross: Set<Int>? { get }
+
+    /// Whether, after a user's command, the last staked lease has ended before the servers granted a new one.
+    var hasLapsed: Bool { get }
 }
 
 extension PlannedTrial {

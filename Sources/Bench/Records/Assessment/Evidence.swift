@@ -21,7 +21,7 @@ struct Evidence {
             doubt(aboutMalformedAnswers: load.malformedAnswers), unreadWrites(load), blindSpot, lostNode,
             uncheckedFaults, missedFault, failedQuietRepeat, failedLoss(load), idlePowerLoss(load, servers),
             unansweredKind(load), longLease(load), unfreedLock(load), lostService, unstakedFault(load),
-            unstakedLoss(load), shortLease(load), load.divergence, stuckKey(load), missingRivals(load, servers),
+            unstakedLoss(load), load.divergence, stuckKey(load), shortLease(load), missingRivals(load, servers),
             unrepeatedDrill,
         ]
         return gaps.compactMap(\.self).first
@@ -173,24 +173,30 @@ struct Evidence {
         return "no lease was waited out after the restart; use a --lease of at most \(longest)"
     }
 
-    /// The only server has no lock to remember if every lease ends while it is down.
+    /// The servers have no lock to remember if every lease ends while they are down.
     private func shortLease(_ load: LoadObservation) -> String? {
-        guard load.isForeign, load.heldAcross != nil, record.plan.nodes == 1 else { return nil }
-        // The server needs some time to start.
-        let tooLong = record.plan.workload.leaseNanoseconds / 10 * 9
-        guard downtimes.contains(where: { $0 >= tooLong }) else { return nil }
-        return "the lease ended while the server was down; use a longer --lease"
+        guard load.isForeign, load.heldAcross != nil else { return nil }
+        let advice = "use a longer --lease"
+        if record.plan.isFromFile, load.hasLapsedStakes { return "the lease ended during the outage; \(advice)" }
+        // A server needs some time to start.
+        guard longestBlackout >= record.plan.workload.leaseNanoseconds / 10 * 9 else { return nil }
+        return "the lease ended while \(record.plan.nodes == 1 ? "the server was" : "all servers were") down; \(advice)"
     }
 
-    /// The times from a kill to its restart. Under a user's commands, only the outages show those.
-    private var downtimes: [UInt64] {
-        if record.plan.isFromFile, record.plan.hasCommands {
-            return record.availability.flatMap { $0.outages ?? [] }.filter { $0.kind == nil }.map(\.nanoseconds)
+    /// The longest time from the kill of the last node that ran until a restart.
+    private var longestBlackout: UInt64 {
+        var dead: Set<NodeID> = []
+        var since: UInt64 = 0
+        var longest: UInt64 = 0
+        for fault in record.faults {
+            if let node = fault.form?.killedNode, dead.insert(node).inserted { since = fault.afterNanoseconds }
+            guard case .restart(let node)? = fault.form else { continue }
+            if dead.count == record.plan.nodes {
+                longest = max(longest, fault.afterNanoseconds - min(fault.afterNanoseconds, since))
+            }
+            dead.remove(node)
         }
-        return zip(record.faults, record.faults.dropFirst()).compactMap { kill, restart in
-            guard kill.form?.killedNode != nil, restart.form?.isRestart == true else { return nil }
-            return restart.afterNanoseconds - min(restart.afterNanoseconds, kill.afterNanoseconds)
-        }
+        return longest
     }
 
     /// Whether some clients had been without service for a while at a time.

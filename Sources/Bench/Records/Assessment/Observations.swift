@@ -92,6 +92,8 @@ package struct LoadObservation: Sendable {
     /// The positions in ``TrialRecord/allFaults`` of those across which a lock was held and then asked for; nil if no
     /// lock must outlast them.
     package var heldAcross: Set<Int>?
+    /// Whether no lock was held for a while after a user's command, since none was granted.
+    package var hasLapsedStakes = false
     package var finalReads = FinalReads.unanswered
     /// Whether a key took no write, or a lock wasn't granted, when each was tried once more after the faults.
     package var lacksRewrites = false

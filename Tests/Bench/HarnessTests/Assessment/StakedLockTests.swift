@@ -1,10 +1,10 @@
 import ProtocolKit
-import Records
 import Testing
 import Tier
 import Workload
 
 @testable import LoadGeneration
+@testable import Records
 
 @Suite("A lock that is staked on a fault", .takingTurns)
 struct StakedLockTests {
@@ -217,6 +217,31 @@ struct StakedLockTests {
         server.run(until: .seconds(40))
         #expect(server.overlaps > 0)
         #expect(stakes.heldAcross == [0] && server.holds.isEmpty)
+    }
+
+    @Test("an outage that outlasts every lease leaves nothing at stake", arguments: [4, 14] as [UInt64])
+    func lapse(seconds: UInt64) throws {
+        let server = Server()
+        var plan = try RecordExamples.plan()
+        plan.workload.leaseNanoseconds = .seconds(10)
+        let stakes = StakedLocks(plan, server.requests)
+        stakes.place(before: 0, at: 0)
+        server.run(until: .milliseconds(20))
+        stakes.noteCommand(at: server.now)
+        server.isUp = false
+        server.run(until: .seconds(seconds))
+        server.isUp = true
+        server.run(until: .seconds(30))
+        #expect(stakes.hasLapsed == (seconds > 10))
+    }
+
+    @Test("so does the time in which all nodes are dead", arguments: [(2, 500), (2, 5_000), (3, 500)])
+    func blackout(nodes: Int, leaseMilliseconds: Int) throws {
+        var seen = try ObservedTrial.observations(faults: ["1s kill 0", "1s kill 1", "2s restart 0", "2s restart 1"])
+        seen.measured.plan.nodes = nodes
+        seen.measured.plan.workload.leaseNanoseconds = .milliseconds(UInt64(leaseMilliseconds))
+        seen.load?.heldAcross = [0, 1]
+        #expect(seen.assessed.verdict.isCorrect == (nodes == 3 || leaseMilliseconds == 5_000))
     }
 
     @Test("a lease that ends during a later fault hasn't tested the earlier one")
