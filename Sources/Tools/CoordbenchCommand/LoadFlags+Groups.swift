@@ -54,19 +54,17 @@ extension LoadFlags {
             let container = try decoder.container(keyedBy: Key.self)
             fields = try Heading.settings.map { setting in
                 let key = Key(stringValue: setting.flag)
-                guard let flag = setting.switchFlag else {
-                    return (setting, try container.decode([String].self, forKey: key))
-                }
-                return (setting, try container.decode(Bool.self, forKey: key) ? [flag.value] : [])
+                guard setting == .judge else { return (setting, try container.decode([String].self, forKey: key)) }
+                return (setting, try container.decode(Bool.self, forKey: key) ? ["off"] : [])
             }
         }
 
         var customMirror: Mirror {
             let children = Heading.settings.map { setting -> Mirror.Child in
-                if let flag = setting.switchFlag {
+                guard setting != .judge else {
                     return (
                         setting.flag,
-                        Flag<Bool>(wrappedValue: false, name: .customLong(flag.name), help: ArgumentHelp(setting.help))
+                        Flag<Bool>(wrappedValue: false, name: .customLong("no-judge"), help: ArgumentHelp(setting.help))
                     )
                 }
                 let help = ArgumentHelp(
@@ -94,6 +92,7 @@ extension TrialSetting {
         switch self {
         case .connect: "address"
         case .keyPrefix: "text"
+        case .repeatDrill: "check"
         case .findMax: "condition"
         default: flag
         }

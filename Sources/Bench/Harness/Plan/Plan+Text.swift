@@ -30,7 +30,10 @@ extension Plan {
     }
 
     private var wordsOfRepeat: String {
-        trials.allSatisfy(\.lacksQuietDrill) ? "" : " and, for a fenced lock, to repeat the faults"
+        if trials.contains(where: { $0.isDrill && $0.drillCheck != nil }) {
+            return " and, for a fenced lock, to run your commands up to twice more"
+        }
+        return trials.allSatisfy(\.lacksQuietDrill) ? "" : " and, for a fenced lock, to repeat the faults"
     }
 
     private var testsLocksLater: Bool {
@@ -45,6 +48,8 @@ extension Plan {
         ]
         // Repetitions have other seeds by themselves.
         let first = trials.filter { $0.repetition == 1 }
+        // What strikes running servers is shown even if a file gives it.
+        let given = trials.contains(where: \.isDrill) ? given.union([.connect, .faults, .repeatDrill]) : given
         return TrialSetting.all.filter { setting in
             guard !shown.contains(setting) else { return false }
             let texts = Set(first.compactMap(setting.text(for:)))

@@ -68,7 +68,9 @@ package struct Plan: Sendable, Codable {
             .uniqued()
         if given.contains(.durability) { notes += trials.compactMap(Self.warningOfIdleDurability).uniqued() }
         if trials.contains(where: { Self.cannotPassDrill($0, in: catalogue) }) {
-            notes.append("a fenced lock can't pass this drill; add --repeat-drill if the commands may run again")
+            notes.append(
+                "a fenced lock can't pass unless the drill is repeated; allow that with --repeat-drill CHECK, or that "
+                    + "key in a file, where CHECK is a command that succeeds only while all servers are healthy")
         }
         hasFurtherLosses = trials.contains { trial in
             guard trial.faults.count(where: \.cutsPower) >= trial.nodes else { return false }

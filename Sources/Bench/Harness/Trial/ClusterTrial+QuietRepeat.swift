@@ -5,8 +5,35 @@ import ProtocolKit
 import Records
 
 extension ClusterTrial {
-    /// Returns the trial's observations with those of its repetition.
-    static func run(
+    /// Returns a trial's observations with those of each ``QuietRepeat`` that it needs.
+    static func repeatQuietly(_ system: ResolvedSystem, after first: Observations, _ environment: TrialEnvironment)
+        -> Observations
+    {
+        let repeats = QuietRepeat.all(after: first, isSearch: environment.isSearch)
+        guard let notice = repeats.first?.notice else { return first }
+        var seen = first
+        let check = DrillCheck(of: first.measured.plan, environment)
+        let interruption = environment.interruption
+        var sickness = check?.lastingFailure()
+        if !environment.isSearch, sickness == nil { interruption.report(notice) }
+        for quiet in repeats {
+            if let sickness {
+                let gap = "no command ran, because the check of --repeat-drill \(sickness)"
+                seen.quietRepeat = QuietObservation(faults: seen.quietRepeat?.faults ?? [], gap: gap)
+                break
+            }
+            seen = run(quiet, of: system, after: seen, environment)
+            if !interruption.isRequested { sickness = check?.lastingFailure() }
+            guard Assessment.record(of: seen).verdict.isCorrect else { break }
+        }
+        seen.isInterrupted = interruption.isRequested
+        if let sickness, !seen.isInterrupted {
+            seen.notes.append("see to your servers: after the drill, the check of --repeat-drill \(sickness)")
+        }
+        return seen
+    }
+
+    private static func run(
         _ quiet: QuietRepeat, of system: ResolvedSystem, after first: Observations, _ environment: TrialEnvironment
     ) -> Observations {
         var own = environment
@@ -14,18 +41,14 @@ extension ClusterTrial {
         own.live = nil
         own.histories = nil
         own.job = nil
-        if !environment.isSearch, first.quietRepeat == nil { environment.interruption.report(quiet.notice) }
         var seen = first
         seen.quietRepeat = QuietObservation(faults: first.quietRepeat?.faults ?? [], gap: "the load didn't begin")
         do {
-            if let loss = first.servers?.losses.first { throw DeploymentError("no command ran, because \(loss)") }
             let trial = try ClusterTrial(system, quiet.plan, own)
             defer { trial.stop() }
-            try trial.refuseAbsences()
-            let users = QuietUsers(
-                quiet, lengthsOfTrouble: first.lengthsOfTrouble, of: trial.load, on: trial.deployment,
-                environment.interruption)
+            let users = QuietUsers(quiet, after: first, of: trial.load, on: trial.deployment, environment.interruption)
             trial.quietUsers = users
+            if quiet.plan.isDrill { try trial.refuseAbsences(seenBy: users.probe) }
             if try trial.take(LoadTurn(whole: quiet.plan)) {
                 seen.add(quietRepeat: trial.finish(), disturbance: users.disturbance)
                 seen.evidence = trial.keepEvidence(of: seen)
@@ -41,9 +64,16 @@ extension ClusterTrial {
     }
 
     /// Commands that have left one server down could stop the cluster when they run again.
-    private func refuseAbsences() throws {
+    private func refuseAbsences(seenBy probe: QuietProbe) throws {
         let present = deployment.abilities.presentAddresses ?? plan.connect
-        guard let absent = plan.connect.first(where: { !present.contains($0) }) else { return }
-        throw DeploymentError("no command ran, because \(absent) doesn't serve")
+        var absent = plan.connect.first { !present.contains($0) }
+        if absent == nil, load.waitForRest() {
+            // A frozen server still takes connections. Each client begins with the address at its own position.
+            let client = (0..<min(plan.clients, plan.connect.count)).first {
+                !probe.isServed(by: $0, within: plan.timeoutNanoseconds)
+            }
+            absent = client.map { plan.connect[$0] }
+        }
+        if let absent { throw DeploymentError("no command ran, because \(absent) granted no lock") }
     }
 }

@@ -108,6 +108,7 @@ final class ClusterTrial {
     ) throws -> Observations? {
         let trial: ClusterTrial
         do {
+            try DrillCheck(of: plan, environment)?.admitDrill()
             trial = try ClusterTrial(system, plan, environment)
         } catch {
             // A requested stop isn't a failure.
@@ -116,13 +117,9 @@ final class ClusterTrial {
         }
         defer { trial.stop() }
         guard try trial.take(LoadTurn(whole: plan)) else { return nil }
-        var seen = trial.finish()
+        let seen = trial.finish()
         trial.stop()
-        for quiet in QuietRepeat.all(after: seen, isSearch: environment.isSearch) {
-            seen = run(quiet, of: system, after: seen, environment)
-            guard Assessment.record(of: seen).verdict.isCorrect else { break }
-        }
-        return seen
+        return repeatQuietly(system, after: seen, environment)
     }
 
     /// Ends the watches, and removes the load's data. Returns a warning if some is left.

@@ -18,6 +18,7 @@ struct QuietRepeat {
     /// The time in which the locks get their tokens.
     private static let leadNanoseconds = UInt64.milliseconds(500)
     private static let leastLocks = 16
+    private static let longestThinkNanoseconds = UInt64.seconds(20)
 
     let plan: PlannedTrial
     let span: Span
@@ -56,7 +57,9 @@ struct QuietRepeat {
 
     /// Whether the users go on waiting from this fault until the next.
     func keepsUsers(after place: Int) -> Bool {
-        guard span == .throughout, let next = plan.faults.dropFirst(place + 1).first else { return false }
+        // A request that waits for a dead cluster would get the first token after the restart.
+        guard span == .throughout || !runsNode(after: place) else { return false }
+        guard let next = plan.faults.dropFirst(place + 1).first else { return false }
         guard next.cue?.event != .served, !next.awaitsHolder else { return false }
         // A cut that no request meets counts as missed.
         let latestOfLinks = plan.faults[...place].compactMap(\.form).last { $0.isCut || $0 == .heal }
@@ -67,12 +70,14 @@ struct QuietRepeat {
 
     /// Whether the users wait between two faults while a node runs.
     private var withholdsGrants: Bool {
-        var down = 0
-        return plan.faults.indices.contains { place in
-            if plan.faults[place].killsNode { down += 1 }
-            if plan.faults[place].restartsNode { down -= 1 }
-            return keepsUsers(after: place) && down < plan.nodes && plan.faults[place + 1].cue != .atOnce
+        plan.faults.indices.contains { place in
+            keepsUsers(after: place) && runsNode(after: place) && plan.faults[place + 1].cue != .atOnce
         }
+    }
+
+    private func runsNode(after place: Int) -> Bool {
+        let struck = plan.faults[...place]
+        return struck.count(where: \.killsNode) - struck.count(where: \.restartsNode) < plan.nodes
     }
 
     private static func withLightLoad(_ trial: PlannedTrial, faults: [TimedFault]) -> PlannedTrial {
@@ -82,7 +87,7 @@ struct QuietRepeat {
         // It ends when service is back. A wait for service gets at least a tenth of it.
         plan.windowNanoseconds = FaultCue.usualWindowNanoseconds + 10 * trial.windowNanoseconds
         plan.warmUpNanoseconds = 0
-        plan.arrival = .closed(thinkNanoseconds: .milliseconds(5))
+        plan.arrival = .closed(thinkNanoseconds: thinkNanoseconds(after: trial))
         plan.shape = .steady
         plan.thinkLaw = nil
         plan.population = nil
@@ -95,6 +100,15 @@ struct QuietRepeat {
         plan.workload.keyCount = max(leastLocks, 2 * trial.clients)
         plan.workload.holdNanoseconds = 0
         return plan
+    }
+
+    /// Running servers get no more load than the user has asked for.
+    private static func thinkNanoseconds(after trial: PlannedTrial) -> UInt64 {
+        let least = UInt64.milliseconds(5)
+        guard trial.isDrill else { return least }
+        if case .closed(let think) = trial.arrival { return max(least, think + trial.workload.holdNanoseconds) }
+        let think = Double(trial.clients) * 1e9 / (trial.offeredPerSecond ?? 1)
+        return max(least, UInt64(min(think, Double(longestThinkNanoseconds))))
     }
 
     /// Leaves out the last faults, if they only repeat earlier ones that have come that often and have all ended.

@@ -10,10 +10,15 @@ final class QuietUsers {
     /// How long a node that is back gets to fetch its state, once it takes connections.
     private static let rejoiningNanoseconds = UInt64.seconds(1)
     private static let longestWait = UInt64.seconds(10)
+    /// How long the last grant before a fault may take, and the first one after it.
+    private static let grantNanoseconds = (last: UInt64.milliseconds(250), first: UInt64.seconds(5))
 
+    let probe: QuietProbe
     private let quiet: QuietRepeat
-    /// See ``Observations/lengthsOfTrouble``.
-    private let lengthsOfTrouble: [UInt64]
+    /// The time from the last fault to the end of the trial's own window.
+    private let tailNanoseconds: UInt64
+    /// The outage that the commands must cause again; nil once they have. A stale process ID may make them miss.
+    private var awaitedOutage: CommandOutage?
     private let load: TrialLoad
     private let deployment: any Deployment
     private let interruption: Interruption
@@ -25,16 +30,29 @@ final class QuietUsers {
     /// Whether a fault that threatens the state has struck while no lock was held.
     private var wasQuiet = false
     private var hasOutwaitedCommand = false
+    private var hasWarned = false
 
+    /// - Parameter first: the observations of the trial's own window.
     init(
-        _ quiet: QuietRepeat, lengthsOfTrouble: [UInt64], of load: TrialLoad, on deployment: any Deployment,
+        _ quiet: QuietRepeat, after first: Observations, of load: TrialLoad, on deployment: any Deployment,
         _ interruption: Interruption
     ) {
         self.quiet = quiet
-        self.lengthsOfTrouble = lengthsOfTrouble
+        let window = first.measured.windowNanoseconds
+        tailNanoseconds = window - min(window, first.faults.last?.afterNanoseconds ?? 0)
+        // A grant between two faults may repair a counter.
+        awaitedOutage = quiet.span == .eachFault ? first.commandOutage : nil
         self.load = load
         self.deployment = deployment
         self.interruption = interruption
+        probe = QuietProbe(of: load, nodes: quiet.plan.nodes, interruption)
+    }
+
+    /// Why the faults may have met held locks, or have missed; nil if they haven't.
+    var disturbance: String? {
+        if hasOutwaitedCommand { return "a command hadn't ended when the users went on" }
+        if awaitedOutage != nil { return "the commands caused no outage as before, so they may have missed" }
+        return wasQuiet ? nil : "some locks were never released"
     }
 
     func hold(before fault: Int) {
@@ -44,9 +62,15 @@ final class QuietUsers {
         areHeld = true
         guard load.holdUsers() != nil, quiet.plan.faults[fault].threatensState else { return }
         // Later faults may come during an outage, which a long wait would stretch.
-        let patience = interruption.patience(nanoseconds: wasQuiet ? 0 : 2 * quiet.plan.timeoutNanoseconds)
+        let isFirst = !wasQuiet
+        let longest = isFirst ? 2 * quiet.plan.timeoutNanoseconds : 0
+        let patience = interruption.patience(nanoseconds: longest)
         while load.status().drainingUsers > 0, !patience.isOver { Pause.milliseconds(5) }
-        if load.status().drainingUsers == 0 { wasQuiet = true }
+        guard load.status().drainingUsers == 0 else { return }
+        wasQuiet = true
+        // A counter that is only one too low gives this lock its token again.
+        guard isFirst || load.status().isServing else { return }
+        probe.insist(until: MonotonicClock.now() + max(longest, Self.grantNanoseconds.last))
     }
 
     func note(_ fault: Fault?) {
@@ -54,28 +78,29 @@ final class QuietUsers {
         if let node = fault?.killedNode { restarted.remove(Int(node.rawValue)) }
     }
 
-    /// Why the faults may have met held locks; nil if they haven't.
-    var disturbance: String? {
-        if hasOutwaitedCommand { return "a command hadn't ended when the users went on" }
-        return wasQuiet ? nil : "some locks were never released"
-    }
-
     /// Is called when all faults that were due have struck.
     func releaseIfDue(beside drill: Drill) {
         guard let fault = striking.take(), !quiet.keepsUsers(after: fault) else { return }
+        let struck = quiet.plan.faults[fault]
         let next = quiet.plan.faults.dropFirst(fault + 1).first?.cue
         let gap = next.flatMap { $0.event == nil ? $0.delayNanoseconds : nil }
-        let struck = quiet.plan.faults[fault]
-        let start = MonotonicClock.now()
-        if struck.command != nil { waitForCommand(at: fault, drill, nanoseconds: gap ?? Drill.patience) }
+        let end = MonotonicClock.now() + (gap ?? Drill.patience)
+        // A command may take effect long after it has returned.
+        let least = next == nil ? tailNanoseconds : (gap ?? 0) / 2
+        wait(for: drill, atLeast: struck.command == nil ? 0 : least, until: end)
         if drill.isBusy {
             // The next fault mustn't come late, since it may end an outage. So the users wait through it.
             guard gap == nil else { return }
             hasOutwaitedCommand = true
         }
-        // Half of the remaining time is for grants.
-        let left = gap.map { $0 - min($0, MonotonicClock.now() - start) } ?? .max
-        if struck.command != nil || struck.form?.isEnding == true { waitForRejoining(nanoseconds: left / 2) }
+        // Half of the remaining time is for the users' grants.
+        let now = MonotonicClock.now()
+        let latest = now + min(Self.longestWait, gap == nil ? .max : (end - min(end, now)) / 2)
+        let isRecovery = struck.command != nil || struck.form?.isEnding == true
+        if isRecovery { waitForRejoining(until: latest) }
+        if isRecovery || (struck.form?.killedNode != nil && next?.event == nil) {
+            probe.insist(until: min(latest, MonotonicClock.now() + Self.grantNanoseconds.first))
+        }
         release()
     }
 
@@ -84,18 +109,31 @@ final class QuietUsers {
         areHeld = false
     }
 
-    /// A command may return before it takes effect. The trial's own window has shown how long that takes.
-    private func waitForCommand(at fault: Int, _ drill: Drill, nanoseconds: UInt64) {
-        let whole = interruption.patience(nanoseconds: nanoseconds)
-        let trouble = interruption.patience(nanoseconds: lengthsOfTrouble.dropFirst(fault).first ?? 0)
-        while !whole.isOver, drill.isBusy || !trouble.isOver { Pause.milliseconds(10) }
+    private func wait(for drill: Drill, atLeast nanoseconds: UInt64, until end: UInt64) {
+        let expected = awaitedOutage.map { $0.delayNanoseconds + min($0.nanoseconds, Self.rejoiningNanoseconds) }
+        let least = interruption.patience(nanoseconds: max(nanoseconds, expected ?? 0))
+        let isWaiting = { [self] in
+            warnOfFailure(in: drill)
+            return drill.isBusy || !least.isOver
+        }
+        if let outage = awaitedOutage, probe.finds(outage, while: isWaiting, until: end) { awaitedOutage = nil }
+        while isWaiting(), MonotonicClock.now() < end, !interruption.isRequested { Pause.milliseconds(10) }
     }
 
-    private func waitForRejoining(nanoseconds: UInt64) {
-        let whole = interruption.patience(nanoseconds: min(Self.longestWait, nanoseconds))
+    /// The repeat may wait minutes for service that such a command should have brought back.
+    private func warnOfFailure(in drill: Drill) {
+        guard quiet.plan.isDrill, !hasWarned, drill.hasFailure else { return }
+        hasWarned = true
+        interruption.warn("a command has failed in the repeat, so see to your servers")
+    }
+
+    private func waitForRejoining(until end: UInt64) {
+        let whole = interruption.patience(nanoseconds: end - min(end, MonotonicClock.now()))
         let isUp = { [deployment] (node: Int) in deployment.abilities.takesConnections?(node) ?? true }
         while !whole.isOver, !restarted.allSatisfy(isUp) { Pause.milliseconds(10) }
-        let rest = interruption.patience(nanoseconds: Self.rejoiningNanoseconds)
-        while !whole.isOver, !rest.isOver { Pause.milliseconds(10) }
+        let left = end - min(end, MonotonicClock.now())
+        // The first grant needs time too.
+        let rest = interruption.patience(nanoseconds: min(Self.rejoiningNanoseconds, left / 4 * 3))
+        while !rest.isOver { Pause.milliseconds(10) }
     }
 }

@@ -74,7 +74,8 @@ struct Evidence {
 
     private var unrepeatedDrill: String? {
         guard record.plan.lacksQuietDrill, block.history?.fencing != nil else { return nil }
-        return "held locks can hide a lost fencing counter; --repeat-drill runs your commands again with none held"
+        return
+            "held locks can hide a lost fencing counter; --repeat-drill CHECK runs your commands again with none held"
     }
 
     /// The further losses count as evidence only if each has struck, and service has come back.

@@ -1,3 +1,4 @@
+import ProtocolKit
 import Verification
 
 /// What a trial's faults have shown when they were repeated while no lock was held.
@@ -18,7 +19,7 @@ package struct QuietObservation: Sendable {
 extension Observations {
     /// Takes over the violation that such a repetition has found, or what it lacks for a pass.
     ///
-    /// - Parameter disturbance: why its faults may have met held locks; nil if they haven't.
+    /// - Parameter disturbance: why its faults may have met held locks, or have missed; nil if they haven't.
     package mutating func add(quietRepeat other: Observations, disturbance: String?) {
         let faults = other.faults.map { $0.delayed(by: other.windowStart - windowStart) }
         isInterrupted = isInterrupted || other.isInterrupted
@@ -38,19 +39,28 @@ extension Observations {
     }
 }
 
+/// A time without any service that a user's command has caused.
+package struct CommandOutage: Sendable, Equatable {
+    /// From the command's start to its own.
+    package var delayNanoseconds: UInt64
+    package var nanoseconds: UInt64
+}
+
 extension Observations {
-    /// For each fault, how long after it the clients last noticed trouble, before the next fault came.
-    package var lengthsOfTrouble: [UInt64] {
-        let outages = measured.availability.flatMap { $0.outages ?? [] } + (measured.disruptions?.partialOutages ?? [])
-        let spans =
-            outages.filter { $0.nanoseconds >= OutageRecord.noteworthyNanoseconds || $0.hasFailures }
-            .map { (from: $0.fromNanoseconds, to: $0.toNanoseconds) }
-            + (measured.disruptions?.leaders ?? []).map { (from: $0.afterNanoseconds, to: $0.afterNanoseconds) }
-        let starts = faults.map(\.afterNanoseconds)
-        return zip(starts, starts.dropFirst() + [.max]).map { start, next in
-            let end = spans.filter { $0.from < next }.map(\.to).max() ?? 0
-            return max(start, min(end, next)) - start
+    /// The longest one in a window whose faults are all commands; nil if a busy machine could explain each.
+    package var commandOutage: CommandOutage? {
+        guard measured.plan.faults.allSatisfy({ $0.command != nil }) else { return nil }
+        let outages = measured.availability.flatMap { $0.outages ?? [] }.compactMap { outage -> CommandOutage? in
+            guard outage.kind == nil, outage.nanoseconds >= (outage.hasFailures ? 200_000_000 : 1_000_000_000) else {
+                return nil
+            }
+            // It begins with an operation that was under way.
+            let latest = outage.fromNanoseconds + OutageRecord.noteworthyNanoseconds
+            guard let start = faults.map(\.afterNanoseconds).last(where: { $0 <= latest }) else { return nil }
+            let delay = outage.fromNanoseconds - min(outage.fromNanoseconds, start)
+            return CommandOutage(delayNanoseconds: delay, nanoseconds: outage.nanoseconds)
         }
+        return outages.max { $0.nanoseconds < $1.nanoseconds }
     }
 }
 

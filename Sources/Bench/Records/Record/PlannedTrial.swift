@@ -157,7 +157,7 @@ public struct PlannedTrial: Sendable, Hashable, Codable {
         case search, clients, inFlight, threads, ranks, workload, warmUpNanoseconds, windowNanoseconds, requests
         case timeoutNanoseconds, isJudged, seed, faults, isSimulated, roundTripNanoseconds, jitterNanoseconds
         case linkBytesPerSecond, regions, syncLatency, diskBytesPerSecond, capacity, paceMilliseconds, retry
-        case connect, pairing, extraWrites, repeatsDrill
+        case connect, pairing, extraWrites, drillCheck
     }
 
     /// Creates a trial with defaults for all other settings.

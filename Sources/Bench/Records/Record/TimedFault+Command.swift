@@ -32,12 +32,6 @@ extension PlannedTrial {
     /// Whether such a command strikes servers that coordbench hasn't started.
     package var isDrill: Bool { hasCommands && !subject.startsNodes }
 
-    /// Whether the user allows such commands to run again.
-    package var mayRepeatDrill: Bool {
-        get { repeatsDrill == true }
-        set { repeatsDrill = newValue ? true : nil }
-    }
-
     /// Whether it is a drill that a fenced lock can't pass, since its commands only meet held locks.
-    package var lacksQuietDrill: Bool { isDrill && isFromFile && !mayRepeatDrill }
+    package var lacksQuietDrill: Bool { isDrill && isFromFile && drillCheck == nil }
 }

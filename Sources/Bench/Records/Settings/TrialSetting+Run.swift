@@ -23,7 +23,6 @@ extension TrialSetting {
     package static let judge = TrialSetting(
         name: "judge", reading: .init(into: \.isJudged) { $0.toggle },
         help: "Skip recording and checking the history. The verdict is then unknown.", example: "on, off",
-        switchFlag: ("no-judge", "off"),
         values: { $0.isJudged ? [] : ["off"] }, cell: { $0.isJudged ? [] : ["not judged"] })
 
     package static let seed = TrialSetting(

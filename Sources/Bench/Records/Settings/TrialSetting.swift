@@ -24,8 +24,6 @@ package struct TrialSetting: Sendable, Hashable, CustomStringConvertible {
     package var number = Number.each
     /// Whether a value may itself contain commas, so that a flag's text is not to be split there.
     package var keepsCommas = false
-    /// The flag that takes no value, and the value that it stands for; nil if the flag takes one.
-    package var switchFlag: (name: String, value: String)?
     /// Whether it is a part of the load, which must be the same when systems are compared.
     var isLoad = false
     /// A trial's values as the flag takes them; empty if the flag isn't needed.
@@ -62,9 +60,7 @@ package struct TrialSetting: Sendable, Hashable, CustomStringConvertible {
     /// The words after `coordbench run SYSTEM` that run a trial again.
     package static func commandWords(for trial: PlannedTrial) -> [String] {
         all.filter { $0.matters(to: trial) }.flatMap { setting in
-            setting.values(trial).flatMap { value in
-                setting.switchFlag.map { ["--\($0.name)"] } ?? ["--\(setting.flag)", value]
-            }
+            setting.values(trial).flatMap { setting.name == judge.name ? ["--no-judge"] : ["--\(setting.flag)", $0] }
         }
     }
 

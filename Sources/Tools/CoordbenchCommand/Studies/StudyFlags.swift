@@ -63,7 +63,7 @@ struct StudySubject {
     func refuse(_ settings: [TrialSetting], _ reason: String) throws(ScenarioError) {
         guard let given = settings.first(where: { isGiven($0) }) else { return }
         throw ScenarioError(
-            "\(reason); leave it out", at: .commandLine("--\(given.switchFlag?.name ?? given.flag)"))
+            "\(reason); leave it out", at: .commandLine(given == .judge ? "--no-judge" : "--\(given.flag)"))
     }
 
     /// Throws if the system's brackets give an option.

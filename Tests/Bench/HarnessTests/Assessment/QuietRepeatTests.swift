@@ -3,6 +3,7 @@ import Testing
 import Verification
 
 @testable import Harness
+@testable import LoadGeneration
 @testable import Records
 
 @Suite("Faults that are repeated with no lock held")
@@ -63,25 +64,40 @@ struct QuietRepeatTests {
         #expect(QuietRepeat.all(of: plan).map(\.plan.faults.count) == counts)
     }
 
+    @Test("the users wait for as long as no node runs", arguments: [1, 3])
+    func blackout(nodes: Int) throws {
+        var plan = try fencedLock().measured.plan
+        plan.nodes = nodes
+        #expect(QuietRepeat.all(of: plan).first?.keepsUsers(after: 0) == (nodes == 1))
+    }
+
     @Test("a drill is repeated only if the user allows that, and otherwise has no pass", arguments: [false, true])
     func drill(isAllowed: Bool) throws {
         var seen = try fencedLock()
         seen.measured.plan.subject = .external
         seen.measured.plan.faults = try faults("1s run: restart")
-        seen.measured.plan.mayRepeatDrill = isAllowed
+        seen.measured.plan.drillCheck = isAllowed ? "true" : nil
         seen.faults = [FaultRecord(fault: "run: restart", afterNanoseconds: .seconds(1))]
         #expect(QuietRepeat.all(after: seen, isSearch: false).count == (isAllowed ? 1 : 0))
         #expect((seen.assessed.verdict.reason?.contains("--repeat-drill") == true) != isAllowed)
     }
 
-    @Test("the window shows how long after each fault the clients had trouble")
-    func trouble() throws {
-        var seen = try fencedLock()
-        seen.faults = [1, 5, 9].map { FaultRecord(fault: "run: restart", afterNanoseconds: .seconds($0)) }
-        let outages = [3..<4, 6..<10].map { OutageRecord(.seconds($0.lowerBound)..<UInt64.seconds($0.upperBound)) }
-        seen.measured.availability = []
-        seen.measured.disruptions = DisruptionRecord(outages: [], partialOutages: outages, leaders: [], inDoubt: 0)
-        #expect(seen.lengthsOfTrouble == [3, 4, 1].map(UInt64.seconds))
+    @Test("the repeat of a drill keeps to its rate", arguments: [5.0, 200])
+    func rate(perSecond: Double) throws {
+        var plan = try fencedLock().measured.plan
+        plan.subject = .external
+        plan.faults = try faults("1s run: restart")
+        plan.clients = 16
+        plan.arrival = .constant(perSecond: perSecond)
+        #expect(QuietRepeat.all(of: plan).map(\.plan.arrival) == [.closed(thinkNanoseconds: UInt64(16e9 / perSecond))])
+    }
+
+    @Test("only a clear outage after a command must come again", arguments: [100, 600] as [UInt64])
+    func outage(milliseconds: UInt64) throws {
+        let seen = try ObservedTrial.observations(faults: ["1s run: restart"]) { _, time in
+            (1_500..<1_500 + milliseconds).contains(time) ? .failed(.rejected) : .answered
+        }
+        #expect(seen.commandOutage?.delayNanoseconds == (milliseconds == 600 ? .milliseconds(500) : nil))
     }
 
     @Test("a pass needs them to strike while no lock is held, and to break nothing")

@@ -23,22 +23,62 @@ struct OwnDrillTests {
         return port
     }
 
-    @Test(
-        "a fenced lock passes only if the commands may run again with no lock held",
-        arguments: [("sound", false, Int32(5)), ("sound", true, 0), ("forgetful", true, 4)])
-    func fencingCounter(way: String, mayRepeat: Bool, status: Int32) async throws {
+    /// Returns the run, and how often its command has run.
+    ///
+    /// - Parameter command: it finds the server's address in `$URL`, and its own number in `$RUN`.
+    private func drill(on way: String, _ command: String, check: String?) async throws -> (run: RealRun, commands: Int)
+    {
+        var outcome: (run: RealRun, commands: Int)?
         try await OwnServers.with { servers in
             let port = try await start(OwnSystem.python("one_log.py"), "WAY=\(way)", in: servers)
-            let command = "echo >>\(servers.folder.path)/commands; curl -sf http://127.0.0.1:\(port)/reload"
+            let move = "cd \(servers.folder.path);"
+            let setUp = "\(move) echo >>commands; RUN=$(wc -l <commands); URL=http://127.0.0.1:\(port);"
             let run = try await OwnSystem.run(
                 Self.locks,
                 "--connect 127.0.0.1:\(port) --warm-up 0s --timeout 20s --lease 4s --duration 3s "
-                    + "--fault '200ms run: \(command)' \(mayRepeat ? "--repeat-drill" : "")")
-            #expect(run.result.status == status, "\(run.result.testDescription)")
-            #expect(run.result.errors.contains("can't pass this drill") != mayRepeat)
-            guard way == "sound" else { return }
-            #expect(try await servers.shell("wc -l <commands") == (mayRepeat ? "2" : "1"))
+                    + "--fault '200ms run: \(setUp) \(command)' "
+                    + (check.map { "--repeat-drill '\(move) \($0)'" } ?? ""))
+            let commands = try await servers.shell("touch commands; wc -l <commands")
+            outcome = (run, try #require(Int(commands)))
         }
+        return try #require(outcome)
+    }
+
+    @Test("a fenced lock has no pass unless the commands may run again")
+    func unrepeated() async throws {
+        let (run, commands) = try await drill(on: "sound", "curl -sf $URL/reload", check: nil)
+        #expect(run.result.status == 5 && commands == 1, "\(run.result.testDescription)")
+        #expect(run.result.errors.contains("can't pass unless the drill is repeated"))
+    }
+
+    @Test(
+        "the repeat shows a counter that is lost or too low, even after the command has returned",
+        arguments: Tier.sample(1, of: ["sound", "forgetful", "lagging"]))
+    func fencingCounter(way: String) async throws {
+        let (run, _) = try await drill(on: way, "[ $RUN = 1 ] || (sleep 1.5; curl -s $URL/reload) &", check: "true")
+        #expect(run.result.status == (way == "sound" ? 0 : 4), "\(run.result.testDescription)")
+    }
+
+    @Test("commands that cause their outage only once leave it without a verdict")
+    func idleRepeat() async throws {
+        let command = "[ $RUN = 2 ] || { kill -STOP $(cat pid); sleep 1.5; kill -CONT $(cat pid); }"
+        let (run, _) = try await drill(on: "sound", command, check: "true")
+        #expect(run.records.first?.verdict.reason?.contains("no outage") == true, "\(run.result.testDescription)")
+    }
+
+    @Test("no command runs if the check fails at the start")
+    func sickServers() async throws {
+        let (run, commands) = try await drill(on: "sound", "true", check: "echo b is down; false")
+        run.result.expect(status: 69, error: "b is down")
+        #expect(commands == 0)
+    }
+
+    @Test("the repeat waits until the check succeeds again")
+    func recovery() async throws {
+        // The command makes the next two checks fail, and fails itself until they have.
+        let check = "if [ -f sick ]; then mv sick weak; false; else ! rm weak; fi"
+        let (run, commands) = try await drill(on: "sound", "[ ! -f sick ] && [ ! -f weak ] && touch sick", check: check)
+        #expect(run.result.status == 0 && commands == 2, "\(run.result.testDescription)")
     }
 
     @Test(
@@ -58,7 +98,7 @@ struct OwnDrillTests {
 
     @Test("a run without a drill refuses the flag")
     func idleFlag() async throws {
-        let run = try await OwnSystem.run(Self.locks, "--connect 127.0.0.1:1 --repeat-drill --dry-run")
+        let run = try await OwnSystem.run(Self.locks, "--connect 127.0.0.1:1 --repeat-drill true --dry-run")
         run.result.expect(status: 64, error: "with a 'run:' fault")
     }
 }

@@ -8,6 +8,7 @@
 - coalescing: a batch logs only the first row of each key.
 - locking: a request syncs its keys first. If recovery finds no more, they take no write until the next start.
 - forgetful: recovery, or a request for /reload, rebuilds the fencing counter from the locks that are held.
+- lagging: a request for /reload takes that counter back by one.
 - shedding: recovery knows that counter, but rewrites the log with only the held locks.
 - throttled: a batch gets no sync within 3 ms of the last one's start.
 - freeing: recovery frees each lock that was ever released.
@@ -140,7 +141,8 @@ def apply(key, body):
     if key.startswith("locks/"):
         return take_or_release(key, *body.split(" "))
     if key == "reload":
-        return ([("token", highest_held_token())] if way == "forgetful" else []), (200, "")
+        tokens = {"forgetful": highest_held_token(), "lagging": data.get("token", 0) - 1}
+        return ([("token", tokens[way])] if way in tokens else []), (200, "")
     if key == "txn":
         return transact(json.loads(body))
     if body is None:
