@@ -175,6 +175,14 @@ package struct FieldReader {
         }
     }
 
+    /// A command that examines servers. A switch's words would be commands that examine nothing.
+    func healthCheck(_ text: String) throws(Refusal) -> String {
+        guard !text.allSatisfy(\.isWhitespace), (try? toggle(text)) == nil else {
+            throw refuse(text, "a command is needed that succeeds only while all servers are healthy")
+        }
+        return text
+    }
+
     /// A key prefix, restricted to characters that are safe in any shell and client.
     func keyPrefix(_ text: String) throws(Refusal) -> String {
         let isPlain = text.utf8.allSatisfy { byte in

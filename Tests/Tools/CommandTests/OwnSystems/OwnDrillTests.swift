@@ -96,9 +96,16 @@ struct OwnDrillTests {
         }
     }
 
+    @Test("a check that examines nothing is refused", arguments: ["true", "yes", "' '"])
+    func emptyCheck(text: String) async throws {
+        let run = try await OwnSystem.run(
+            Self.locks, "--connect 127.0.0.1:1 --fault '1s run: true' --repeat-drill \(text) --dry-run")
+        run.result.expect(status: 64, error: "a command is needed")
+    }
+
     @Test("a run without a drill refuses the flag")
     func idleFlag() async throws {
-        let run = try await OwnSystem.run(Self.locks, "--connect 127.0.0.1:1 --repeat-drill true --dry-run")
+        let run = try await OwnSystem.run(Self.locks, "--connect 127.0.0.1:1 --repeat-drill ./check --dry-run")
         run.result.expect(status: 64, error: "with a 'run:' fault")
     }
 }
