@@ -117,6 +117,10 @@ extension LockSource: LockStakingSource {
         (options.keyPrefix.map(firstLock(named:)) ?? 0) &+ UInt32(clamping: max(options.keyCount, 1_000_000))
     }
 
+    package static func isStaked(_ lock: UInt32, options: WorkloadOptions) -> Bool {
+        lock &- firstStakedLock(of: options) <= UInt16.max
+    }
+
     package init(stakedLock number: UInt16, user: Int, options: WorkloadOptions) {
         self.init(loadLock: 0, user: user, options: options)
         firstLock = Self.firstStakedLock(of: options) &+ UInt32(number)

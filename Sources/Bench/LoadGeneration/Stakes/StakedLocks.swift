@@ -14,7 +14,6 @@ final class StakedLocks: Stakes {
     private static let settlingNanoseconds = UInt64.seconds(7)
     private static let leastMargin = UInt64.milliseconds(1_500)
     private static let lookNanoseconds = UInt64.milliseconds(5)
-    private static let longestRetryNanoseconds = UInt64.milliseconds(200)
     private static let leastRenewalNanoseconds = UInt64.milliseconds(50)
 
     private let plan: PlannedTrial
@@ -243,11 +242,7 @@ final class StakedLocks: Stakes {
         guard let slot = freeSlot else { return nil }
         let lease = plan.workload.leaseNanoseconds
         let lock = StakedLock(slot: slot, lease: lease, timeout: plan.timeoutNanoseconds, requests, at: now)
-        if plan.isDrill, let rate = plan.offeredPerSecond {
-            // On running servers, a few rivals together ask about as often as the load.
-            let pause = UInt64(min(4e9 / rate, Double(Self.longestRetryNanoseconds)))
-            lock.retryNanoseconds = max(lock.retryNanoseconds, pause)
-        }
+        lock.retryNanoseconds = max(lock.retryNanoseconds, plan.pauseOfRivalsNanoseconds ?? 0)
         if plan.testsWholeLease {
             lock.marginNanoseconds = min(lock.marginNanoseconds, Self.leastMargin)
             lock.isTestedToEnd = true

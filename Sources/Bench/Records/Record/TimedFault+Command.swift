@@ -32,6 +32,14 @@ extension PlannedTrial {
     /// Whether such a command strikes servers that coordbench hasn't started.
     package var isDrill: Bool { hasCommands && !subject.startsNodes }
 
+    /// The least pause before a staked lock is asked for again; nil for none.
+    ///
+    /// On running servers, a few rivals together should ask about as often as the load.
+    package var pauseOfRivalsNanoseconds: UInt64? {
+        guard isDrill, let rate = offeredPerSecond else { return nil }
+        return UInt64(min(4e9 / rate, 200e6))
+    }
+
     /// Whether it is a drill that a fenced lock can't pass, since its commands only meet held locks.
     package var lacksQuietDrill: Bool { isDrill && isFromFile && drillCheck == nil }
 }

@@ -2,6 +2,7 @@ import ByteCoding
 import Locking
 import Measurement
 import ProtocolKit
+import Records
 import Workload
 
 /// The operations of a lock service, as the requests of a system file. A user asks again while the lock is busy.
@@ -12,6 +13,7 @@ final class CarriedLocks {
     private let carrier: any Carrier
     private let servers: DescribedServers
     private let isFenced: Bool
+    private let pauseOfRivals: UInt64?
     /// The request that releases each user's lock, and the client's deaths before the grant.
     private var held: [UInt32: (release: Request, deaths: Int)] = [:]
     /// Until when the release of each acquisition in doubt is repeated, by its owner.
@@ -21,6 +23,7 @@ final class CarriedLocks {
 
     init(_ carrier: any Carrier, of servers: DescribedServers, isFenced: Bool, seed: UInt64) {
         (self.carrier, self.servers, self.isFenced, random) = (carrier, servers, isFenced, SeededGenerator(seed: seed))
+        pauseOfRivals = servers.request.plan.pauseOfRivalsNanoseconds
     }
 
     /// The number in a token, which may stand in quotes.
@@ -32,11 +35,12 @@ final class CarriedLocks {
             acquisitions += 1
             var request = Request(.acquire, Bytes("lock\(lock)"))
             (request.owner, request.leaseMilliseconds) = (Bytes("u\(user)-\(acquisitions)"), Int(lease))
-            call.restart = { [unowned call, self] in acquire(request, for: user, attempt: 0, call) }
+            let pause = leastPause(for: lock)
+            call.restart = { [unowned call, self] in acquire(request, for: user, attempt: 0, pause: pause, call) }
             call.onFailure = { [unowned call, self] failure in
                 if failure.isUnknown { abandon(Self.release(of: request, at: call.adapter), call.hub, isHeld: false) }
             }
-            acquire(request, for: user, attempt: 0, call)
+            acquire(request, for: user, attempt: 0, pause: pause, call)
         case .release(_, let user, _):
             guard let (request, deaths) = held[user] else { return call.answer(.released(false)) }
             guard deaths == carrier.seat.deaths else {
@@ -59,13 +63,21 @@ final class CarriedLocks {
         return request
     }
 
-    private func acquire(_ request: Request, for user: UInt32, attempt: UInt64, _ call: Call<LockResult>) {
+    private func leastPause(for lock: UInt32) -> UInt64 {
+        guard let pause = pauseOfRivals, LockSource.isStaked(lock, options: servers.request.plan.workload) else {
+            return 1
+        }
+        return pause
+    }
+
+    private func acquire(_ request: Request, for user: UInt32, attempt: UInt64, pause: UInt64, _ call: Call<LockResult>)
+    {
         let sent = MonotonicClock.now()
         carrier.send(request, call) { [self] reply in
             guard case .done(let token) = reply else {
                 (call.mayHaveEffect, call.setback) = (false, .notDone(.timedOut, "the lock stayed busy"))
-                return call.hub.after(1 + random.below(.microseconds(250) << min(attempt, 5))) {
-                    self.acquire(request, for: user, attempt: attempt + 1, call)
+                return call.hub.after(pause + random.below(.microseconds(250) << min(attempt, 5))) {
+                    self.acquire(request, for: user, attempt: attempt + 1, pause: pause, call)
                 }
             }
             guard let number = isFenced ? Self.number(ofToken: token) : 0 else {

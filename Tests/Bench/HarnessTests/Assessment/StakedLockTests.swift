@@ -219,6 +219,16 @@ struct StakedLockTests {
         #expect(stakes.heldAcross == [0] && server.holds.isEmpty)
     }
 
+    @Test("a drill's rivals ask less often at a low rate", arguments: [(2.0, 200), (100, 40)] as [(Double, UInt64)])
+    func pace(rate: Double, milliseconds: UInt64) throws {
+        var plan = try RecordExamples.plan()
+        plan.arrival = .constant(perSecond: rate)
+        plan.faults = [try TimedFault(parsing: "0s run: restart")]
+        #expect(plan.pauseOfRivalsNanoseconds == nil)
+        plan.subject = .external
+        #expect(plan.pauseOfRivalsNanoseconds == .milliseconds(milliseconds))
+    }
+
     @Test("an outage that outlasts every lease leaves nothing at stake", arguments: [4, 14] as [UInt64])
     func lapse(seconds: UInt64) throws {
         let server = Server()
