@@ -39,15 +39,20 @@ struct QuietRepeat {
         guard seen.history?.fencing != nil, trial.faults.contains(where: \.threatensState) else { return [] }
         guard Assessment.record(of: seen).verdict.isCorrect else { return [] }
         // One of the further losses of power comes with no lock held.
-        let needed = all(of: trial).filter { $0.span == .throughout || seen.furtherLosses.isEmpty }
+        let needed = all(of: trial, isProbed: seen.commandOutage != nil).filter {
+            $0.span == .throughout || seen.furtherLosses.isEmpty
+        }
         guard isSearch else { return needed }
         return trial.seed % 8 == 0 ? needed.suffix(1) : Array(needed.prefix(1))
     }
 
     /// One for each span that makes a difference.
-    static func all(of trial: PlannedTrial) -> [QuietRepeat] {
+    ///
+    /// - Parameter isProbed: whether the first asks for a lock to see its commands' outage. A command may strike just
+    ///   while that lock is held, so a second one never asks.
+    static func all(of trial: PlannedTrial, isProbed: Bool = false) -> [QuietRepeat] {
         let long = QuietRepeat(of: trial, .throughout)
-        return [QuietRepeat(of: trial, .eachFault)] + (long.withholdsGrants ? [long] : [])
+        return [QuietRepeat(of: trial, .eachFault)] + (isProbed || long.withholdsGrants ? [long] : [])
     }
 
     var notice: String {

@@ -51,7 +51,10 @@ final class QuietUsers {
     /// Why the faults may have met held locks, or have missed; nil if they haven't.
     var disturbance: String? {
         if hasOutwaitedCommand { return "a command hadn't ended when the users went on" }
-        if awaitedOutage != nil { return "the commands caused no outage as before, so they may have missed" }
+        if awaitedOutage != nil {
+            return "the commands caused no outage, although they had in the window; "
+                + "make them find the leader and its process each time"
+        }
         return wasQuiet ? nil : "some locks were never released"
     }
 

@@ -80,6 +80,7 @@ struct SingleRun {
 
     private var laterFaults: String? {
         if record.hasQuietRepeat {
+            guard !record.isInterrupted else { return "The trial was interrupted while its faults were repeated." }
             return "After the window, \(record.wordsOfQuietRepeat). The figures leave that out."
         }
         let losses = (record.laterFaults ?? []).count { $0.form?.powerLoss != nil } / max(1, row.plan.nodes)

@@ -100,6 +100,13 @@ struct QuietRepeatTests {
         #expect(seen.commandOutage?.delayNanoseconds == (milliseconds == 600 ? .milliseconds(500) : nil))
     }
 
+    @Test("a repeat that looks for an outage is followed by one that asks for no lock")
+    func unprobed() throws {
+        var plan = try fencedLock().measured.plan
+        plan.faults = try faults("1s run: restart")
+        #expect(QuietRepeat.all(of: plan, isProbed: true).map(\.span) == [.eachFault, .throughout])
+    }
+
     @Test("a pass needs them to strike while no lock is held, and to break nothing")
     func verdict() throws {
         func verdict(disturbance: String? = nil, _ change: (inout Observations) -> Void = { _ in }) throws -> Verdict {
