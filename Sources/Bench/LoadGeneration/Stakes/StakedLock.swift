@@ -65,6 +65,8 @@ final class StakedLock {
     private var isHandingOver = false
     private var faults: [(number: Int, time: UInt64)] = []
     private var tested: [Int] = []
+    /// Whether the servers have granted the rival a free lock.
+    private(set) var hasMetService = false
     /// The clients of the rivals that ask again and again.
     private var askingClients: Set<Int> = []
 
@@ -155,6 +157,7 @@ final class StakedLock {
         guard state == .challenged else { return }
         acquire(requests.newLock(), as: 2 * slot + 1) { [self] granted, now in
             guard let granted else { return tryAgain(after: now) }
+            if state == .challenged { hasMetService = true }
             send(granted) { self.askForHeldLock(at: $0, grantNanoseconds: now - min(now, sent)) }
         }
     }

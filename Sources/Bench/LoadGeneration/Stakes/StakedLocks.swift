@@ -40,7 +40,7 @@ final class StakedLocks: Stakes {
     private var areEarlierTested = false
     private var latestFault: Int?
     private var isRenewing = false
-    private(set) var hasLapsed = false
+    private var hasRenewalLapsed = false
     private var hasAged = false
     private var isLeaseTooLong = false
 
@@ -218,7 +218,7 @@ final class StakedLocks: Stakes {
         let lease = plan.workload.leaseNanoseconds
         requests.setAlarm(time + max(lease / 4, Self.leastRenewalNanoseconds)) { [self] now in
             guard !hasAged else { return }
-            if !all.contains(where: \.isAtStake) { hasLapsed = true }
+            if !all.contains(where: \.isAtStake) { hasRenewalLapsed = true }
             all.removeAll { $0.isIdle && $0.testedFaults.isEmpty }
             if !all.contains(where: { $0.isHeld && $0 !== retaken && now < $0.began + lease / 3 }) {
                 isRetaking = false
@@ -277,6 +277,12 @@ final class StakedLocks: Stakes {
     private func wait(at now: UInt64, until end: UInt64, then done: @escaping () -> Void) {
         guard now < end, !(all + early).allSatisfy(\.isOver) else { return done() }
         requests.setAlarm(now + Self.lookNanoseconds) { [self] in wait(at: $0, until: end, then: done) }
+    }
+
+    var hasLapsed: Bool {
+        let served = Set(all.filter(\.hasMetService).flatMap(\.testedFaults))
+        let unserved = Set(all.flatMap(\.testedFaults)).subtracting(served)
+        return hasRenewalLapsed || unserved.contains { plan.faults.dropFirst($0).first?.form?.killedNode != nil }
     }
 
     var heldAcross: Set<Int>? { isLeaseTooLong ? [] : Set(all.flatMap(\.testedFaults)) }

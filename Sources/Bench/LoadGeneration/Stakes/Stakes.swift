@@ -40,7 +40,7 @@ protocol Stakes: AnyObject {
     /// The faults across which a lock was held, and then asked for by another user; nil for a service without locks.
     var heldAcross: Set<Int>? { get }
 
-    /// Whether, after a user's command, the last staked lease has ended before the servers granted a new one.
+    /// Whether, after a kill or a user's command, every staked lease has ended before the servers granted locks again.
     var hasLapsed: Bool { get }
 }
 

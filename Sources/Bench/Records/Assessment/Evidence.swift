@@ -178,7 +178,11 @@ struct Evidence {
     private func shortLease(_ load: LoadObservation) -> String? {
         guard load.isForeign, load.heldAcross != nil else { return nil }
         let advice = "use a longer --lease"
-        if record.plan.isFromFile, load.hasLapsedStakes { return "the lease ended during the outage; \(advice)" }
+        // A node that has kept running still knows the locks.
+        let mayForget = record.plan.hasCommands || longestBlackout > 0
+        if record.plan.isFromFile, load.hasLapsedStakes, mayForget {
+            return "the lease ended during the outage; \(advice)"
+        }
         // A server needs some time to start.
         guard longestBlackout >= record.plan.workload.leaseNanoseconds / 10 * 9 else { return nil }
         return "the lease ended while \(record.plan.nodes == 1 ? "the server was" : "all servers were") down; \(advice)"

@@ -92,7 +92,7 @@ package struct LoadObservation: Sendable {
     /// The positions in ``TrialRecord/allFaults`` of those across which a lock was held and then asked for; nil if no
     /// lock must outlast them.
     package var heldAcross: Set<Int>?
-    /// Whether no lock was held for a while after a user's command, since none was granted.
+    /// Whether every staked lease ended in the outage after a kill or a user's command.
     package var hasLapsedStakes = false
     package var finalReads = FinalReads.unanswered
     /// Whether a key took no write, or a lock wasn't granted, when each was tried once more after the faults.

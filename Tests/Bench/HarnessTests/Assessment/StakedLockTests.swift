@@ -245,6 +245,17 @@ struct StakedLockTests {
         #expect(stakes.hasLapsed == (seconds > 10))
     }
 
+    @Test("so does a server that takes as long to start", arguments: [4, 14] as [UInt64])
+    func slowStart(seconds: UInt64) throws {
+        let server = Server()
+        let stakes = try stakesAfterKill(of: server, leaseSeconds: 10)
+        server.isUp = false
+        server.run(until: .seconds(seconds))
+        server.isUp = true
+        server.run(until: .seconds(30))
+        #expect(stakes.hasLapsed == (seconds > 10))
+    }
+
     @Test("so does the time in which all nodes are dead", arguments: [(2, 500), (2, 5_000), (3, 500)])
     func blackout(nodes: Int, leaseMilliseconds: Int) throws {
         var seen = try ObservedTrial.observations(faults: ["1s kill 0", "1s kill 1", "2s restart 0", "2s restart 1"])
