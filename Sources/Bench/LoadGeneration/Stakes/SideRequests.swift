@@ -49,7 +49,7 @@ final class SideRequests<ProvidedService: Service> {
             }
             let mustConverge = session.comparesReplicas && plan.nodes > 1
             return StakedWrites<Operation>(
-                of: source, plan, probes: mustConverge ? probes : nil, isEventual: session.comparesReplicas
+                of: source, plan, probes: mustConverge ? probes : nil
             ) {
                 [self] operation, place, done in
                 send(operation, by: place % session.share.clients.count) { answer, _ in

@@ -58,14 +58,14 @@ final class StakedWrites<Operation>: Stakes {
 
     /// Nil if the load has no such writes.
     init?<Source: WriteStakingSource>(
-        of source: Source.Type, _ plan: PlannedTrial, probes: Probes?, isEventual: Bool = false, send: @escaping Send
+        of source: Source.Type, _ plan: PlannedTrial, probes: Probes?, send: @escaping Send
     ) {
         let extras = plan.extraWrites ?? []
         series = { source.stakedWrites($0, options: plan.workload, with: extras).compactMap { $0 as? Stake } }
         guard let first = series(0).first else { return nil }
         placed = [first]
         self.probes = probes
-        stakesEachKind = plan.isFromFile && !plan.losesPower && !isEventual
+        stakesEachKind = plan.isFromFile && !plan.losesPower
         self.send = send
         self.plan = plan
         waitNanoseconds = .milliseconds(20) + 4 * plan.paceOfSurroundings.nanoseconds
@@ -104,11 +104,16 @@ final class StakedWrites<Operation>: Stakes {
     }
 
     /// For each kind but the first, a write with a key of its own, after the one that gives that key its state.
+    ///
+    /// A kind that takes the place of the second is also followed by it, as a delete is by a put.
     private func chainsOfOtherKinds() -> [[Stake]] {
-        series(seriesCount).indices.dropFirst().compactMap { kind in
+        let orders = series(seriesCount).enumerated().dropFirst().flatMap { kind, write -> [[Int]] in
+            guard let precursor = write.precursor else { return [[kind]] }
+            return [[precursor, kind]] + (precursor == 0 && kind > 1 ? [[0, kind, 1]] : [])
+        }
+        return orders.map { order in
             let own = seriesOfBatch()
-            guard own.indices.contains(kind) else { return nil }
-            return [own[kind].precursor, kind].compactMap { $0.map { own[$0] } }
+            return order.allSatisfy(own.indices.contains) ? order.map { own[$0] } : []
         }
     }
 

@@ -23,6 +23,8 @@ struct StakedWriteTests {
         let last = Dictionary(stakes.placed.map { ($0.shellCommand, $0.kind) }) { $1 }
         let others = hasFile ? ["a put of an old key", "a cas", "a delete"] : []
         #expect(Set(last.values) == Set(["a put of a new key"] + others))
+        let histories = Dictionary(grouping: stakes.placed, by: \.shellCommand).values.map { $0.map(\.kind) }
+        #expect(histories.contains(["a put of a new key", "a delete", "a put of an old key"]) == hasFile)
         #expect(!stakes.isPlacing(at: .seconds(1)))
     }
 }
