@@ -28,6 +28,8 @@ extension ClusterTrial {
         }
         seen.isInterrupted = interruption.isRequested
         if let sickness, !seen.isInterrupted {
+            let gap = seen.quietRepeat?.gap ?? "the servers didn't recover: the check of --repeat-drill \(sickness)"
+            seen.quietRepeat?.gap = gap
             seen.notes.append("see to your servers: after the drill, the check of --repeat-drill \(sickness)")
         }
         return seen
