@@ -206,7 +206,7 @@ extension TrialRecord {
 }
 
 extension PlannedTrial {
-    /// Whether a system file describes its servers, whoever has started them.
+    /// Whether a system file describes its servers, also under `--connect`.
     package var isFromFile: Bool { systemFile != nil }
 
     /// Whether it starts the nodes of a system file.

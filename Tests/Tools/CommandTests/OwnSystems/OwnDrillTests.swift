@@ -5,15 +5,6 @@ import Tier
 
 @Suite("A drill on the servers of a system file", .needs("python3"), .slow, .takingTurns, .serialized)
 struct OwnDrillTests {
-    private static let locks = """
-        service: lock
-        promise: fenced
-        client:
-          http:
-            acquire: {method: PUT, path: /locks/$LOCK, body: $OWNER $LEASE_MS, busy: 409}
-            release: {method: PUT, path: /locks/$LOCK, body: $OWNER 0, not-held: 409}
-        """
-
     /// Returns the server's port. Its process is in the file `pid`.
     private func start(_ command: String, _ variables: String, in servers: OwnServers) async throws -> UInt16 {
         let port = try servers.port()
@@ -34,7 +25,7 @@ struct OwnDrillTests {
             let move = "cd \(servers.folder.path);"
             let setUp = "\(move) echo >>commands; RUN=$(wc -l <commands); URL=http://127.0.0.1:\(port);"
             let run = try await OwnSystem.run(
-                Self.locks,
+                OwnSystem.oneLogLocks,
                 "--connect 127.0.0.1:\(port) --warm-up 0s --timeout 20s --lease 4s --duration 3s "
                     + "--fault '200ms run: \(setUp) \(command)' "
                     + (check.map { "--repeat-drill '\(move) \($0)'" } ?? ""))
@@ -99,13 +90,14 @@ struct OwnDrillTests {
     @Test("a check that examines nothing is refused", arguments: ["true", "yes", "' '"])
     func emptyCheck(text: String) async throws {
         let run = try await OwnSystem.run(
-            Self.locks, "--connect 127.0.0.1:1 --fault '1s run: true' --repeat-drill \(text) --dry-run")
+            OwnSystem.oneLogLocks, "--connect 127.0.0.1:1 --fault '1s run: true' --repeat-drill \(text) --dry-run")
         run.result.expect(status: 64, error: "a command is needed")
     }
 
     @Test("a run without a drill refuses the flag")
     func idleFlag() async throws {
-        let run = try await OwnSystem.run(Self.locks, "--connect 127.0.0.1:1 --repeat-drill ./check --dry-run")
+        let run = try await OwnSystem.run(
+            OwnSystem.oneLogLocks, "--connect 127.0.0.1:1 --repeat-drill ./check --dry-run")
         run.result.expect(status: 64, error: "with a 'run:' fault")
     }
 }

@@ -20,6 +20,16 @@ struct OwnSystem: CustomTestStringConvertible {
         "txn-rw-register": "txn: {path: /txn/all, json: {txn: $TXN}, value: txn}",
     ]
 
+    /// The locks of `one_log.py`, without its nodes.
+    static let oneLogLocks = """
+        service: lock
+        promise: fenced
+        client:
+          http:
+            acquire: {method: PUT, path: /locks/$LOCK, body: $OWNER $LEASE_MS, busy: 409}
+            release: {method: PUT, path: /locks/$LOCK, body: $OWNER 0, not-held: 409}
+        """
+
     var client = Client.http
     var service = "key-value"
     var lie = "none"

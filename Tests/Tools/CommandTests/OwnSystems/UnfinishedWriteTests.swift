@@ -17,19 +17,16 @@ struct UnfinishedWriteTests {
         promise: strict-serializable
         client: {http: {txn: {method: PUT, path: /txn, body: $TXN}}}
         """
-    private static let locks = """
-        service: lock
-        promise: fenced
-        client:
-          http:
-            acquire: {method: PUT, path: /locks/$LOCK, body: $OWNER $LEASE_MS, busy: 409}
-            release: {method: PUT, path: /locks/$LOCK, body: $OWNER 0, not-held: 409}
-        """
+    private static let locks = OwnSystem.oneLogLocks
     private static let services = ["store": store, "transactions": transactions, "locks": locks]
+
+    private func file(_ service: String, way: String) -> String {
+        "\(service)\noptions: {way: \(way)}\nnodes: 1\nstart: \(OwnSystem.python("one_log.py"))\n"
+    }
 
     private func run(_ service: String, way: String, _ flags: String = "") async throws -> RealRun {
         try await OwnSystem.run(
-            "\(service)\noptions: {way: \(way)}\nnodes: 1\nstart: \(OwnSystem.python("one_log.py"))\n",
+            file(service, way: way),
             "--think 50ms --warm-up 0s --timeout 20s --fault 'served+200ms power-off all for 10ms' \(flags)")
     }
 
@@ -68,7 +65,7 @@ struct UnfinishedWriteTests {
     @Test("nor does it keep one alive across a kill", arguments: ["forgetful", "sound"])
     func fencingCounterOfKill(way: String) async throws {
         let run = try await OwnSystem.run(
-            "\(Self.locks)\noptions: {way: \(way)}\nnodes: 1\nstart: \(OwnSystem.python("one_log.py"))\n",
+            file(Self.locks, way: way),
             "--think 50ms --warm-up 0s --timeout 20s --lease 4s --fault 'served+200ms kill 0 for 10ms'")
         #expect(run.result.status == (way == "sound" ? 0 : 4), "\(run.result.testDescription)")
         if way == "sound" { #expect(run.records.first?.laterFaults?.map(\.fault) == ["kill 0", "restart 0"]) }
@@ -77,7 +74,7 @@ struct UnfinishedWriteTests {
     @Test("no lock is held until a repeated command has ended", arguments: Tier.sample(1, of: ["forgetful", "sound"]))
     func fencingCounterOfCommand(way: String) async throws {
         let run = try await OwnSystem.run(
-            "\(Self.locks)\noptions: {way: \(way)}\nnodes: 1\nstart: \(OwnSystem.python("one_log.py"))\n",
+            file(Self.locks, way: way),
             "--warm-up 0s --timeout 20s --lease 4s --duration 6s "
                 + "--fault '500ms run: sleep 1.5; curl -sf http://$COORDBENCH_ADDRESSES/reload'")
         #expect(run.result.status == (way == "sound" ? 0 : 4), "\(run.result.testDescription)")
@@ -86,7 +83,7 @@ struct UnfinishedWriteTests {
     @Test("nor does a grant repair it between two restarts", arguments: Tier.sample(1, of: ["shedding", "sound"]))
     func fencingCounterOfTwoKills(way: String) async throws {
         let run = try await OwnSystem.run(
-            "\(Self.locks)\noptions: {way: \(way)}\nnodes: 1\nstart: \(OwnSystem.python("one_log.py"))\n",
+            file(Self.locks, way: way),
             "--think 50ms --warm-up 0s --timeout 20s --lease 4s --fault 'served+200ms kill 0 for 10ms' "
                 + "--fault 'up+500ms kill 0 for 10ms'")
         #expect(run.result.status == (way == "sound" ? 0 : 4), "\(run.result.testDescription)")
