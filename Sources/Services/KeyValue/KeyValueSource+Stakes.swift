@@ -16,17 +16,20 @@ extension KeyValueSource: WriteStakingSource {
         // Without deletes in the load, a system file needn't be able to create a key by a cas.
         if kinds.contains("delete") { kinds.append("create") }
         kinds += extras.map(\.rawValue)
-        guard kinds.contains("put"), KeyValueNaming.number(.register, place) != nil else { return [] }
+        // Only a delete frees the series' key for a cas that creates it.
+        let newPlace = kinds.contains("create") && !kinds.contains("delete") ? place + firstSample : place
+        guard kinds.contains("put"), KeyValueNaming.number(.register, newPlace) != nil else { return [] }
         let name = { KeyValueNaming.key($0, place, prefix: options.prefixBytes) }
         let (key, counter, list) = (name(.register), name(.counter), name(.list))
         let values = (1...6).map { LoadValues(options, users: 0).sample($0 * firstSample + number) }
-        let creation = KeyValueCommand.compareAndSet(key: key, expected: nil, value: values[3])
+        let newKey = KeyValueNaming.key(.register, newPlace, prefix: options.prefixBytes)
+        let creation = KeyValueCommand.compareAndSet(key: newKey, expected: nil, value: values[3])
         let writes: [(kind: String, needs: [String], precursor: Int?, key: Bytes, command: KeyValueCommand)] = [
             ("a put of a new key", ["put"], nil, key, .put(key: key, value: values[0])),
             ("a put of an old key", ["put"], 0, key, .put(key: key, value: values[1])),
             ("a cas", ["cas"], 1, key, .compareAndSet(key: key, expected: values[1], value: values[2])),
             ("a delete", ["delete"], 0, key, .delete(key: key)),
-            ("a cas of a new key", ["cas", "delete", "create"], nil, key, creation),
+            ("a cas of a new key", ["cas", "create"], nil, newKey, creation),
             ("an increment", ["increment"], nil, counter, .increment(key: counter, by: 1)),
             ("an append", ["append"], nil, list, .append(key: list, value: values[4])),
         ]

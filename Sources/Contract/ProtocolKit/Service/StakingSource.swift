@@ -49,6 +49,8 @@ package protocol WriteStakingSource: OperationSource {
 /// A kind of write that is staked although the load lacks it. A store may sync each kind in another way.
 package enum ExtraWrite: String, Sendable, Codable {
     case delete
+    /// A cas that replaces a value.
+    case cas
     /// A cas that creates a key.
     case create
 }

@@ -89,8 +89,12 @@ struct DescribedSystem<ProvidedService: DescribedService>: ConfiguredSystem, Slo
         if let lender = setup.lender {
             return type(of: lender).operationKinds.contains("delete") ? [.delete, .create] : nil
         }
-        guard setup.file.service == .store, setup.verbs.contains(.delete) else { return nil }
-        return setup.verbs.contains(.create) ? [.delete, .create] : [.delete]
+        guard setup.file.service == .store else { return nil }
+        var writes: [ExtraWrite] = []
+        if setup.verbs.contains(.delete) { writes.append(.delete) }
+        if setup.verbs.contains(.cas) { writes.append(.cas) }
+        if setup.verbs.contains(.create) { writes.append(.create) }
+        return writes.isEmpty ? nil : writes
     }
 
     func hasLeader(among members: Int) -> Bool { setup.hasLeader(among: members) }

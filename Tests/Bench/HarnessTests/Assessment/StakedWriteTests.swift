@@ -27,4 +27,12 @@ struct StakedWriteTests {
         #expect(histories.contains(["a put of a new key", "a delete", "a put of an old key"]) == hasFile)
         #expect(!stakes.isPlacing(at: .seconds(1)))
     }
+
+    @Test("a cas is staked although the load has none, and one that creates a key needs no delete")
+    func extras() throws {
+        let options = WorkloadOptions(mix: try OperationMix(parsing: "get=1,put=1"))
+        let series = KeyValueSource.stakedWrites(1, options: options, with: [.cas, .create])
+        #expect(series.suffix(2).map(\.kind) == ["a cas", "a cas of a new key"])
+        #expect(series.count { $0.shellCommand == series.last?.shellCommand } == 1)
+    }
 }

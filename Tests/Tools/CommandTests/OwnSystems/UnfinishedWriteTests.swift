@@ -71,6 +71,14 @@ struct UnfinishedWriteTests {
         if way == "sound" { #expect(run.records.first?.laterFaults?.map(\.fault) == ["kill 0", "restart 0"]) }
     }
 
+    @Test("a lost cas shows although the load has none", arguments: Tier.sample(1, of: ["unswapping", "sound"]))
+    func lostSwap(way: String) async throws {
+        let run = try await OwnSystem.run(
+            file(Self.store.replacing("linearizable", with: "regular"), way: way),
+            "--think 20ms --warm-up 0s --timeout 20s --key-count 4 --fault 'served+200ms kill 0 for 10ms'")
+        #expect(run.result.status == (way == "sound" ? 0 : 4), "\(run.result.testDescription)")
+    }
+
     @Test("no lock is held until a repeated command has ended", arguments: Tier.sample(1, of: ["forgetful", "sound"]))
     func fencingCounterOfCommand(way: String) async throws {
         let run = try await OwnSystem.run(

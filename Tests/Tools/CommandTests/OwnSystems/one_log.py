@@ -11,6 +11,7 @@
 - lagging: a request for /reload takes that counter back by one.
 - shedding: recovery knows that counter, but rewrites the log with only the held locks.
 - throttled: a batch gets no sync within 3 ms of the last one's start.
+- unswapping: a cas gets no row.
 - freeing: recovery frees each lock that was ever released.
 - folding: recovery empties the log before the copy that replaces it is synced.
 - refolding: recovery overwrites the copy in place, and then empties the log.
@@ -150,6 +151,9 @@ def apply(key, body):
     *expected, value = body.split(" ")
     if expected and expected[0] != data.get(key):
         return [], (409, "")
+    if expected and way == "unswapping":
+        data[key] = value
+        return [], (200, "")
     first = [(key if expected else "note", None)] if way == "erasing" else []
     return [*first, (key, value)], (200, "")
 
