@@ -44,8 +44,7 @@ private struct Replacement {
     let faults: ClosedRange<UInt64>?
     let isReplicated: Bool
 
-    /// The time in which a write is expected to reach all replicas.
-    private static let spreadNanoseconds = UInt64.seconds(2)
+    private static let spreadNanoseconds = ConvergenceTimes.spreadNanoseconds
     /// The time after which a key must have some value that outlasts a fault.
     private static let copyNanoseconds = UInt64.milliseconds(500)
 
@@ -56,9 +55,11 @@ private struct Replacement {
         guard isReplicated else { return true }
         let calm = faults?.upperBound ?? 0
         if let faults, write.invokedNanoseconds < calm {
-            guard origin != nil else { return write.returnedNanoseconds + Self.copyNanoseconds < faults.lowerBound }
+            guard let origin else { return write.returnedNanoseconds + Self.copyNanoseconds < faults.lowerBound }
             let hadSpread = write.returnedNanoseconds + Self.spreadNanoseconds < faults.lowerBound
-            return hadSpread && write.invokedNanoseconds - kept > Self.spreadNanoseconds
+            // Until the first fault, a client stays with its replica.
+            return hadSpread
+                && (origin.client == write.client || write.invokedNanoseconds - kept > Self.spreadNanoseconds)
         }
         guard let origin else { return true }
         // Without faults, a client stays with its replica.

@@ -67,6 +67,13 @@ struct ConvergenceTests {
         #expect(diverges(try judge(reads: [ValueIdentity.absent]), faults: UInt64.seconds(2)...UInt64.max))
     }
 
+    @Test("nor that of a client's own later write", arguments: [0, 1])
+    func ownWrite(client: Int) throws {
+        let history = try judge(by: client, reads: [Self.first])
+        #expect(diverges(history, faults: UInt64.seconds(4)...UInt64.seconds(5)) == (client == 0))
+        #expect(!diverges(history, faults: UInt64.seconds(3)...UInt64.seconds(5)))
+    }
+
     @Test("reads that find only the values from before the load prove nothing")
     func preloaded() throws {
         let loaded = UInt64(KeyValueSource.loader + 1) << 36 | 1

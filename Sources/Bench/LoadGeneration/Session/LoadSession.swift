@@ -133,6 +133,7 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
         lateness.longest = max(lateness.longest, now - start)
         lateness.inWindows += min(turn.windowNanoseconds, now - min(now, load.recorder.windowStart))
         enter(.warmUp, now)
+        stakes?.placeAtStart(at: now)
     }
 
     func enter(_ next: LoadPhase, _ now: UInt64) {

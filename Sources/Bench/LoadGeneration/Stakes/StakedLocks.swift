@@ -98,6 +98,8 @@ final class StakedLocks: Stakes {
         lock.take(at: now, until: deadline)
     }
 
+    func placeAtStart(at now: UInt64) {}
+
     /// Holds two locks in turn, so that one is an eighth to a quarter of a lease old.
     func placeEarly(at now: UInt64) {
         let lease = plan.workload.leaseNanoseconds

@@ -25,6 +25,8 @@ final class StakedWrites<Operation>: Stakes {
     private static var mostFailures: Int { 16 }
     /// The time in which a fault takes effect.
     private static var strikeNanoseconds: UInt64 { .milliseconds(50) }
+    /// The pause between two old writes of a key. Replicas may order them by a coarse clock.
+    private static var tickNanoseconds: UInt64 { .milliseconds(20) }
 
     /// The writes so far. The prologue makes the first.
     private(set) var placed: [Stake]
@@ -49,6 +51,8 @@ final class StakedWrites<Operation>: Stakes {
     /// The time until which the next fault waits for the latest write; 0 once that has ended.
     private var deadline: UInt64 = 0
     private var latest: UInt64 = 0
+    /// When the writes from the load's start have had time to reach all replicas; nil without such writes.
+    private var spreadTime: UInt64?
     private let probes: Probes?
     /// Whether a fault gets a write of each kind. A user's recovery may replay only some. A blackout has its own.
     private let stakesEachKind: Bool
@@ -76,6 +80,18 @@ final class StakedWrites<Operation>: Stakes {
     private func nextSeries() -> [Stake] {
         seriesCount += 1
         return series(seriesCount - 1)
+    }
+
+    /// A fault may cost replicas their recent writes. So a user's store also gets an old one of each kind.
+    func placeAtStart(at now: UInt64) {
+        guard probes != nil, plan.isFromFile, spreadTime == nil else { return }
+        let spread = ConvergenceTimes.spreadNanoseconds + Self.tickNanoseconds
+        spreadTime = now + spread
+        for chain in chainsOfOtherKinds() {
+            write(chain[...], pausing: true) { [self] in
+                spreadTime = min(MonotonicClock.now(), now + .seconds(1)) + spread
+            }
+        }
     }
 
     func place(before fault: Int, at now: UInt64) {
@@ -118,12 +134,17 @@ final class StakedWrites<Operation>: Stakes {
     }
 
     /// Sends each write when the one before has been answered.
-    private func write(_ chain: ArraySlice<Stake>, by client: Int? = nil, then done: @escaping () -> Void) {
+    private func write(
+        _ chain: ArraySlice<Stake>, by client: Int? = nil, pausing: Bool = false, then done: @escaping () -> Void
+    ) {
         guard !isSettled, let next = chain.first else { return done() }
         placed.append(next)
         let client = client ?? placed.count - 1
         send(next.write, client) { [self] isAnswered in
-            if isAnswered { write(chain.dropFirst(), by: client, then: done) } else { done() }
+            guard isAnswered else { return done() }
+            let goOn = { [self] in write(chain.dropFirst(), by: client, pausing: pausing, then: done) }
+            guard pausing, let probes else { return goOn() }
+            probes.setAlarm(MonotonicClock.now() + Self.tickNanoseconds) { _ in goOn() }
         }
     }
 
@@ -236,7 +257,7 @@ final class StakedWrites<Operation>: Stakes {
         }
     }
 
-    func isPlacing(at now: UInt64) -> Bool { now < deadline }
+    func isPlacing(at now: UInt64) -> Bool { now < max(deadline, spreadTime ?? 0) }
 
     func noteRestart() {}
 

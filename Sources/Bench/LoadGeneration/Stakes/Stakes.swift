@@ -2,6 +2,9 @@ import Records
 
 /// Puts a service's promise at stake before each fault, beside the load. It is confined to the load's loop.
 protocol Stakes: AnyObject {
+    /// Stakes what must be old when the first fault comes. Each turn of the load begins with a call.
+    func placeAtStart(at now: UInt64)
+
     /// Prepares for a fault, by its position in the plan.
     func place(before fault: Int, at now: UInt64)
 

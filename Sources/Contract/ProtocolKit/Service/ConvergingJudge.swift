@@ -8,3 +8,8 @@ package protocol ConvergingJudge {
     /// - Parameter faults: the time from the first fault until the last had ended; nil without faults.
     func divergence(ofReadsSince start: UInt64, faults: ClosedRange<UInt64>?, isReplicated: Bool) -> String?
 }
+
+package enum ConvergenceTimes {
+    /// The time in which a write is expected to reach all replicas.
+    package static let spreadNanoseconds: UInt64 = 2_000_000_000
+}

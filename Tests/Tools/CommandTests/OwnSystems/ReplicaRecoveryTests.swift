@@ -9,6 +9,7 @@ struct ReplicaRecoveryTests {
         "Tests/Tools/CommandTests/OwnSystems/replicas.py")
 
     private static let crash = "--think 50ms --fault '1s kill 0' --fault '2s restart 0'"
+    private static let blackout = "--think 50ms --fault '500ms kill all for 200ms'"
     private static let cut = "--think 50ms --fault '1s partition 2|rest' --fault '3s heal'"
     private static let replicaCrash = "--rate 200 --duration 2s --fault '500ms kill 1' --fault '1s restart 1'"
     private static let slowCrash = "--rate 10 --fault '1s kill 0' --fault '2s restart 0'"
@@ -21,12 +22,16 @@ struct ReplicaRecoveryTests {
             start-timeout: 15s
             start: FLAW=\(flaw) python3 '\(Self.script.path)'
             client:
-              http: {get: {method: GET, path: /$KEY, missing: 404}, put: {method: PUT, path: /$KEY, body: $VALUE}, not-done: 503}
+              http:
+                get: {method: GET, path: /$KEY, missing: 404}
+                put: {method: PUT, path: /$KEY, body: $VALUE}
+                delete: {method: DELETE, path: /$KEY}
+                not-done: 503
             """
         return try await OwnSystem.run(text, "--warm-up 0s \(flags)")
     }
 
-    @Test("replicas that catch up are correct", arguments: Tier.sample(1, of: [crash, cut, slowCrash]))
+    @Test("replicas that catch up are correct", arguments: Tier.sample(1, of: [crash, cut, slowCrash, blackout]))
     func honest(flags: String) async throws {
         let run = try await run(flaw: "none", flags)
         #expect(run.records.first?.verdict.isCorrect == true, "\(run.result.testDescription)")
@@ -38,6 +43,7 @@ struct ReplicaRecoveryTests {
             3,
             of: [
                 ("no-repair", cut, "the nodes disagreed"),
+                ("no-deletes", blackout, "lacked an acknowledged write"),
                 ("no-repair", crash, "the nodes disagreed"),
                 ("read-only", crash, "node 0 served writes before the faults, and none after them"),
                 ("no-rejoin", crash, "node 0 served reads before the faults, and none after them"),

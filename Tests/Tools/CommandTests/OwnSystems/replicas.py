@@ -10,6 +10,7 @@ $FLAW is one of these:
     no-overwrites  a restarted replica refuses the writes of keys that it has
     read-only-keys after a restart, all replicas refuse the writes of half of the keys
     read-only-key  the same for one key
+    no-deletes     recovery skips the deletes in the log
 """
 
 import http.client
@@ -30,7 +31,8 @@ if is_restarted:
     RESTART_MARK.touch()
 log = LOG.open("a+", buffering=1)
 log.seek(0)
-values = dict(json.loads(line) for line in log if line.endswith("\n"))
+rows = [json.loads(line) for line in log if line.endswith("\n")]
+values = {key: version for key, version in rows if version[1] or FLAW != "no-deletes"}
 unsent = {peer: dict(values) for peer in os.environ["OTHER_PEERS"].split(",") if peer}
 guard = threading.Lock()
 
@@ -74,7 +76,11 @@ class Handler(BaseHTTPRequestHandler):
             return self.answer(503)
         if FLAW == "slow-no-rejoin" and os.environ["ID"] == "0" and re.search(r"p[5-9]\d$", self.path):
             time.sleep(1.2)
-        return self.answer(200, values[self.path][1]) if self.path in values else self.answer(404)
+        value = values.get(self.path, [0, ""])[1]
+        return self.answer(200, value) if value else self.answer(404)
+
+    def do_DELETE(self):
+        return self.do_PUT()
 
     def do_PUT(self):
         version = [time.monotonic_ns(), self.body()]
@@ -93,7 +99,7 @@ class Handler(BaseHTTPRequestHandler):
         return self.answer(200)
 
     def body(self):
-        return self.rfile.read(int(self.headers["Content-Length"])).decode()
+        return self.rfile.read(int(self.headers.get("Content-Length", 0))).decode()
 
     def answer(self, status, body=""):
         self.send_response_only(status)
