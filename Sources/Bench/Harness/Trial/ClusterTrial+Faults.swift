@@ -22,7 +22,7 @@ extension ClusterTrial {
         noteDeadNodes(after: schedule)
         seen.load?.isDrillLate = target.drill.hasOutlastedWindow
         load.tell(.reconnect)
-        if plan.isDrill, let warning = Drill.warning(about: seen.faults) { environment.note(warning) }
+        if plan.isDrill, let warning = target.drill.warning(about: seen.faults) { environment.note(warning) }
         if let notice = target.drill.noticeOfRunningCommands { environment.note(notice) }
     }
 

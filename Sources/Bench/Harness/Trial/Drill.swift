@@ -14,7 +14,7 @@ final class Drill {
     static let patience = UInt64.seconds(120)
 
     private static let leaderName = TimedFault.leaderVariable
-    private static let struckName = "COORDBENCH_STRUCK"
+    private static let struckName = TimedFault.struckVariable
 
     private let folder: String
     private let interruption: Interruption
@@ -68,7 +68,7 @@ final class Drill {
             names.append("COORDBENCH_DATA")
         }
         // With an empty variable, a command may strike far more than one server.
-        let words = command.split { !$0.isLetter && !$0.isNumber && $0 != "_" }.map(String.init)
+        let words = Self.words(in: command)
         if let missing = names.first(where: { words.contains($0) && known[$0] == nil }) {
             throw DeploymentError("it wasn't run, because the servers show no value for $\(missing)")
         }
@@ -86,6 +86,10 @@ final class Drill {
         if processes.isEmpty || command.contains(Self.leaderName) { struck = leader }
         processes.append(process)
         running.insert(process)
+    }
+
+    private static func words(in command: String) -> [String] {
+        command.split { !$0.isLetter && !$0.isNumber && $0 != "_" }.map(String.init)
     }
 
     /// A later command may be the one that brings the servers back. So unless it names the leader, it waits only a little
@@ -164,10 +168,13 @@ final class Drill {
     }
 
     /// Says that a drill has ended between two of its commands, which may have left a server down; otherwise nil.
-    static func warning(about faults: [FaultRecord]) -> String? {
+    func warning(about faults: [FaultRecord]) -> String? {
         guard let last = faults.lastIndex(where: { $0.failure == nil || $0.wasReached == false }),
             let next = faults.dropFirst(last + 1).first.flatMap({ TimedFault.command(in: $0.fault) })
         else { return nil }
+        let values = (struck?.variables(named: Self.struckName) ?? [:]).filter { Self.words(in: next).contains($0.key) }
+        let known = values.map { "$\($0) is \(Printable.line($1))" }.sorted().listed()
         return "the drill ended early, so see to your servers; its next command was: \(next)"
+            + (values.isEmpty ? "" : " (\(known))")
     }
 }

@@ -5,6 +5,13 @@ extension TimedFault {
     private static let marker = "run:"
     /// The variable in which a command finds the leader.
     package static let leaderVariable = "COORDBENCH_LEADER"
+    /// The one for the server that led when an earlier command ran.
+    package static let struckVariable = "COORDBENCH_STRUCK"
+
+    /// Whether it is a command that names one of those.
+    package var usesLeaderVariables: Bool {
+        [Self.leaderVariable, Self.struckVariable].contains { command?.contains($0) == true }
+    }
 
     /// The shell command; nil for other faults.
     package var command: String? { Self.command(in: text) }

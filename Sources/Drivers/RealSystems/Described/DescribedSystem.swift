@@ -173,6 +173,9 @@ extension SystemSetup {
             return "its driver can't tell who leads, so '\(named.text)' needs leader: in the file, or a node's number"
         }
         if let lender { return plan.connect.isEmpty ? nil : lender.configured.objection(to: plan) }
+        if plan.isDrill, plan.faults.contains(where: \.usesLeaderVariables) {
+            return "under --connect, only a built-in client tells a command the leader; let your command find it"
+        }
         guard plan.workload.mix.kinds.contains("cas"), !verbs.contains(.create), !keepsKeys(in: plan) else {
             return nil
         }

@@ -94,6 +94,13 @@ struct OwnDrillTests {
         run.result.expect(status: 64, error: "a command is needed")
     }
 
+    @Test("a command that needs the leader is refused before any other has struck")
+    func unknownLeader() async throws {
+        let run = try await OwnSystem.run(
+            OwnSystem.oneLogLocks, "--connect 127.0.0.1:1 --fault '1s run: ./stop $COORDBENCH_LEADER' --dry-run")
+        run.result.expect(status: 64, error: "let your command find it")
+    }
+
     @Test("a run without a drill refuses the flag")
     func idleFlag() async throws {
         let run = try await OwnSystem.run(

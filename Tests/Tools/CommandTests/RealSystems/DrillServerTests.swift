@@ -59,8 +59,10 @@ struct DrillServerTests {
             #expect(record?.validity.has(.faultMissed) == true)
             try await own.shell("kill $(cat daemon) && test ! -e ran")
             let (cut, _) = try await run(
-                "\(address) --duration 10m", faults: ["1s run: kill -INT $PPID", "9m run: touch ran"], in: own)
-            cut.expect(status: 130, error: "its next command was: touch ran")
+                "\(address) --duration 10m",
+                faults: ["1s run: kill -INT $PPID", "9m run: touch $COORDBENCH_STRUCK_HOST"], in: own)
+            cut.expect(status: 130, error: "its next command was: touch")
+            cut.expect(status: 130, error: "127.0.0.1)")
             try await Command.run(["run", "--resume", "out"], in: own.folder).expect(
                 status: 64, error: "never taken from a folder")
             try await run("raft --runtime simulator", faults: ["1s run: true"], in: own).0.expect(
