@@ -92,6 +92,7 @@ extension TrialSetting {
         switch self {
         case .connect: "address"
         case .keyPrefix: "text"
+        case .drillEvidence: "kind"
         case .repeatDrill: "check"
         case .findMax: "condition"
         default: flag

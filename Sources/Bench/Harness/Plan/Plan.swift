@@ -120,6 +120,9 @@ package struct Plan: Sendable, Codable {
             throw ScenarioError(
                 "\(idle.value.name) needs servers that coordbench starts; leave it or connect out", at: idle.place)
         }
+        if idle.value == .drillEvidence {
+            throw ScenarioError("it needs a 'run:' fault; leave it out", at: idle.place)
+        }
         if idle.value == .repeatDrill {
             throw ScenarioError(
                 "only a lock from a system file needs it, under --connect and with a 'run:' fault; leave it out",

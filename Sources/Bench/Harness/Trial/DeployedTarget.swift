@@ -19,6 +19,7 @@ struct DeployedTarget: FaultTarget {
     let hasServedWrite: () -> Bool
     let endWindow: () -> Void
     let drill: Drill
+    var beforeCommand: () -> Void = {}
     /// Applies a fault to the clients. A command has only its text.
     var strike: (_ text: String, Fault?) -> Void
 
@@ -95,6 +96,7 @@ struct DeployedTarget: FaultTarget {
     }
 
     func start(_ command: TimedFault) throws {
+        beforeCommand()
         try drill.start(command.command ?? "")
         strike(command.text, nil)
     }

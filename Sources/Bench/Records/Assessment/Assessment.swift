@@ -94,7 +94,7 @@ package enum Assessment {
         for place in record.faults.indices where record.faults[place].form?.isCut == true {
             record.faults[place].failure = record.faults[place].failure ?? servers.leak
         }
-        noteUnnoticedDrill(in: &record, isLate: block.load?.isDrillLate == true)
+        if let load = block.load { noteUnnoticedCommands(in: &record, load) }
         return record
     }
 
@@ -133,15 +133,21 @@ package enum Assessment {
         return marks
     }
 
-    /// Counts a drill as missed if it has had no effect although it should have, or may have struck after the window.
-    private static func noteUnnoticedDrill(in record: inout TrialRecord, isLate: Bool) {
-        guard record.plan.isDrill || isLate, !record.isInterrupted, !record.showsDrill else { return }
+    /// Counts the user's commands as missed if nothing shows that they have struck in the window.
+    private static func noteUnnoticedCommands(in record: inout TrialRecord, _ load: LoadObservation) {
+        let plan = record.plan
         // The clients of a repeat wait while its commands run, and so notice nothing.
-        guard record.faults.allSatisfy({ $0.failure == nil }), isLate || !record.plan.isQuietRepeat else { return }
+        let needsSign = plan.hasOnlyCommands && plan.drillEvidence != .exitCode && !plan.isQuietRepeat
+        guard needsSign || load.isDrillLate, !record.isInterrupted else { return }
+        guard record.faults.allSatisfy({ $0.failure == nil }), !record.showsCommands(load.drillErrors) else { return }
         let aimed = record.faults.firstIndex { $0.fault.contains(TimedFault.leaderVariable) }
-        guard let place = isLate ? record.faults.indices.last : aimed else { return }
-        let reason = isLate ? "a command was still running at the window's end" : "it names the leader"
-        record.faults[place].failure = "\(reason), and the clients noticed nothing"
+        guard let place = load.isDrillLate ? record.faults.indices.last : aimed ?? record.faults.indices.first else {
+            return
+        }
+        record.faults[place].failure =
+            load.isDrillLate
+            ? "a command was still running at the window's end, and the clients noticed nothing"
+            : "the clients noticed nothing; if they aren't meant to, add --drill-evidence exit-code"
         record.faults[place].wasReached = false
     }
 

@@ -49,7 +49,7 @@ package struct CommandOutage: Sendable, Equatable {
 extension Observations {
     /// The longest one in a window whose faults are all commands; nil if a busy machine could explain each.
     package var commandOutage: CommandOutage? {
-        guard measured.plan.faults.allSatisfy({ $0.command != nil }) else { return nil }
+        guard measured.plan.hasOnlyCommands else { return nil }
         let outages = measured.availability.flatMap { $0.outages ?? [] }.compactMap { outage -> CommandOutage? in
             guard outage.kind == nil, outage.nanoseconds >= (outage.hasFailures ? 200_000_000 : 1_000_000_000) else {
                 return nil

@@ -58,7 +58,7 @@ package struct DisruptionRecord: Sendable, Codable, Hashable {
 
 extension TrialRecord {
     /// Tells whether neither the load nor a stop of the generator explains an outage.
-    private func makeTestOfOutages() -> (OutageRecord) -> Bool {
+    func makeTestOfOutages() -> (OutageRecord) -> Bool {
         // A long outage raises the median too.
         let quick = max(allOperations.latency.value(atPercentile: 1) ?? 0, plan.paceOfSurroundings.nanoseconds / 4)
         let usual = max(2 &* plan.longestHoldNanoseconds, 2 &* (generator.stoppedNanoseconds ?? 0))
@@ -162,12 +162,5 @@ extension TrialRecord {
             outage.isLowerBound = outage.isUnended
         }
         return outage
-    }
-
-    /// Whether the clients have noticed anything of a drill: an error, a change of leader or an unusual wait.
-    package var showsDrill: Bool {
-        allOperations.errorCount > 0 || serverErrors != nil || incidents?.contains { $0.end != nil } == true
-            || disruptions?.leaders.isEmpty == false || disruptions?.losses != nil
-            || disruptions?.partialOutages?.contains { $0.nanoseconds > usualOutageNanoseconds } == true
     }
 }

@@ -126,6 +126,8 @@ public struct PlannedTrial: Sendable, Hashable, Codable {
     package var extraWrites: [ExtraWrite]?
     /// The user's command that says whether the servers can take the drill again; nil if it mustn't be repeated.
     package var drillCheck: String?
+    /// What shows that the user's commands have struck; nil for the clients.
+    package var drillEvidence: DrillEvidence?
     /// Whether it repeats another trial's faults while no lock is held. Such a plan isn't stored.
     package var isQuietRepeat = false
     /// True for a trial in virtual time; nil on sockets.
@@ -157,7 +159,7 @@ public struct PlannedTrial: Sendable, Hashable, Codable {
         case search, clients, inFlight, threads, ranks, workload, warmUpNanoseconds, windowNanoseconds, requests
         case timeoutNanoseconds, isJudged, seed, faults, isSimulated, roundTripNanoseconds, jitterNanoseconds
         case linkBytesPerSecond, regions, syncLatency, diskBytesPerSecond, capacity, paceMilliseconds, retry
-        case connect, pairing, extraWrites, drillCheck
+        case connect, pairing, extraWrites, drillCheck, drillEvidence
     }
 
     /// Creates a trial with defaults for all other settings.

@@ -32,9 +32,19 @@ extension TimedFault {
     }
 }
 
+/// What shows that the user's commands have struck.
+package enum DrillEvidence: String, Sendable, Codable, CaseIterable {
+    case clients
+    /// The user vouches that a command fails if it misses.
+    case exitCode = "exit-code"
+}
+
 extension PlannedTrial {
     /// Whether a fault is a user's command.
     package var hasCommands: Bool { faults.contains { $0.command != nil } }
+
+    /// Whether there are such commands, and no other faults.
+    package var hasOnlyCommands: Bool { hasCommands && faults.allSatisfy { $0.command != nil } }
 
     /// Whether such a command strikes servers that coordbench hasn't started.
     package var isDrill: Bool { hasCommands && !subject.startsNodes }

@@ -183,6 +183,11 @@ package struct FieldReader {
         return text
     }
 
+    /// Nil for the default.
+    func drillEvidence(_ text: String) throws(Refusal) -> DrillEvidence? {
+        try word(text) == DrillEvidence.exitCode ? .exitCode : nil
+    }
+
     /// A key prefix, restricted to characters that are safe in any shell and client.
     func keyPrefix(_ text: String) throws(Refusal) -> String {
         let isPlain = text.utf8.allSatisfy { byte in

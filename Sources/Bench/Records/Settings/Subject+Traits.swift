@@ -33,6 +33,7 @@ extension PlannedTrial {
 
     func ignores(_ setting: TrialSetting) -> Bool {
         if setting == .transaction { return !transactionKinds.contains(where: \.takesShape) }
+        if setting == .drillEvidence { return !hasCommands }
         if setting == .repeatDrill { return !(isDrill && isFromFile && family == .locks) }
         return ignoredSettings?.contains(setting.name) ?? usuallyIgnored.contains(setting)
     }

@@ -3,7 +3,9 @@ import Workload
 
 extension TrialSetting {
     /// The systems, and where they run.
-    static let ofCluster: [TrialSetting] = [systems, nodes, isolation, durability, connect, keyPrefix, repeatDrill]
+    static let ofCluster: [TrialSetting] = [
+        systems, nodes, isolation, durability, connect, keyPrefix, drillEvidence, repeatDrill,
+    ]
 
     package static let systems = TrialSetting(
         name: "systems", reading: .init { $0.variant },
@@ -65,6 +67,15 @@ extension TrialSetting {
             + "load touches no other keys, and removes its own at the end.", usual: "coordbench:",
         example: "bench:", number: .one,
         values: { $0.workload.keyPrefix.map { [$0] } ?? [] })
+
+    package static let drillEvidence = TrialSetting(
+        name: "drill-evidence", appliesTo: \.hasConnections,
+        reading: .init(into: \.drillEvidence) { $0.drillEvidence },
+        help:
+            "What shows that your 'run:' commands have struck. clients: they notice an error, a long wait or a new "
+            + "leader. exit-code: the commands succeed, so make them fail if they miss.",
+        usual: "clients", example: "clients, exit-code", number: .one,
+        values: { $0.drillEvidence == .exitCode ? [DrillEvidence.exitCode.rawValue] : [] })
 
     package static let repeatDrill = TrialSetting(
         name: "repeat-drill", appliesTo: \.sharesServers, reading: .init(into: \.drillCheck) { $0.healthCheck },

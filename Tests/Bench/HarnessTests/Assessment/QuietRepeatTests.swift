@@ -76,6 +76,7 @@ struct QuietRepeatTests {
         var seen = try fencedLock()
         seen.measured.plan.subject = .external
         seen.measured.plan.faults = try faults("1s run: restart")
+        seen.measured.plan.drillEvidence = .exitCode
         seen.measured.plan.drillCheck = isAllowed ? "true" : nil
         seen.faults = [FaultRecord(fault: "run: restart", afterNanoseconds: .seconds(1))]
         #expect(QuietRepeat.all(after: seen, isSearch: false).count == (isAllowed ? 1 : 0))

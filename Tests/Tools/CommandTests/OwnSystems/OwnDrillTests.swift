@@ -27,7 +27,7 @@ struct OwnDrillTests {
             let run = try await OwnSystem.run(
                 OwnSystem.oneLogLocks,
                 "--connect 127.0.0.1:\(port) --warm-up 0s --timeout 20s --lease 4s --duration 3s "
-                    + "--fault '200ms run: \(setUp) \(command)' "
+                    + "--drill-evidence exit-code --fault '200ms run: \(setUp) \(command)' "
                     + (check.map { "--repeat-drill '\(move) \($0)'" } ?? ""))
             let commands = try await servers.shell("touch commands; wc -l <commands")
             outcome = (run, try #require(Int(commands)))
@@ -57,6 +57,12 @@ struct OwnDrillTests {
         #expect(run.records.first?.verdict.reason?.contains("no outage") == true, "\(run.result.testDescription)")
     }
 
+    @Test("a command that fails in the repeat gets a warning at once, and leaves no verdict", .enabled(if: Tier.isAll))
+    func failedRepeat() async throws {
+        let (run, _) = try await drill(on: "sound", "[ $RUN = 1 ]", check: "true")
+        run.result.expect(status: 5, error: "has failed in the repeat")
+    }
+
     @Test("no command runs if the check fails at the start")
     func sickServers() async throws {
         let (run, commands) = try await drill(on: "sound", "true", check: "echo b is down; false")
@@ -82,7 +88,7 @@ struct OwnDrillTests {
                 OwnSystem(service: service).text,
                 "--connect 127.0.0.1:\(port) --allow-harm --key-count 200 --rate 10 --warm-up 0s --duration 2s "
                     + "--timeout 1s \(service == "lock" ? "--lease 1s" : "") "
-                    + "--fault '700ms run: kill -CONT $(cat \(servers.folder.path)/pid)'")
+                    + "--drill-evidence exit-code --fault '700ms run: kill -CONT $(cat \(servers.folder.path)/pid)'")
             #expect(run.records.first?.verdict.reason?.contains(reason) == true, "\(run.result.testDescription)")
         }
     }

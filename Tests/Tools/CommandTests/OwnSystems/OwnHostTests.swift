@@ -25,7 +25,7 @@ struct OwnHostTests {
 
     @Test("a slow link delays each packet and loses none, and commands reach the nodes")
     func delay() async throws {
-        let command = "--fault '100ms run: curl -s --noproxy n1 n1/x'"
+        let command = "--drill-evidence exit-code --fault '100ms run: curl -s --noproxy n1 n1/x'"
         let run = try await OwnSystem.run(file("udp"), "\(Self.load) --duration 2s --timeout 10s --rtt 20ms \(command)")
         try #require(run.records.map(\.verdict) == [.correct], "\(run.result.testDescription)")
         let all = run.records[0].allOperations

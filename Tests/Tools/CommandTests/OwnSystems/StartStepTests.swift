@@ -17,7 +17,8 @@ struct StartStepTests {
             ready: printf ,ready$ID >>trace
             """
         let file = store.replacing("start: ", with: "start: printf ,start$ID$FIRST_START >>trace; ") + steps
-        let check = "--fault '0s run: grep -x file0file1,start0true,start1,cluster,ready0,ready1 trace'"
+        let check =
+            "--drill-evidence exit-code --fault '0s run: grep -x file0file1,start0true,start1,cluster,ready0,ready1 trace'"
         let run = try await OwnSystem.run(file, "--duration 1s --warm-up 0s --think 20ms --timeout 10s \(check)")
         #expect(run.records.map(\.verdict) == [.correct], "\(run.result.testDescription)")
     }

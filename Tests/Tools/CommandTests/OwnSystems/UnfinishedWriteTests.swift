@@ -84,7 +84,8 @@ struct UnfinishedWriteTests {
         let run = try await OwnSystem.run(
             file(Self.locks, way: way),
             "--warm-up 0s --timeout 20s --lease 4s --duration 6s "
-                + "--fault '500ms run: sleep 1.5; curl -sf http://$COORDBENCH_ADDRESSES/reload'")
+                + "--drill-evidence exit-code --fault '500ms run: sleep 1.5; curl -sf http://$COORDBENCH_ADDRESSES/reload'"
+        )
         #expect(run.result.status == (way == "sound" ? 0 : 4), "\(run.result.testDescription)")
     }
 

@@ -115,7 +115,7 @@ struct DrillServerTests {
             for _ in 0..<3 { addresses.append("127.0.0.1:\(try await own.redis())") }
             let run = try await RealRun(
                 "redis-server-redlock --connect \(addresses.joined(separator: ",")) --rate 20 --warm-up 0s "
-                    + "--duration 1s --fault '100ms run: true'")
+                    + "--duration 1s --drill-evidence exit-code --fault '100ms run: true'")
             #expect(run.records.first?.faults.map(\.failure) == [nil], "\(run.result.testDescription)")
         }
     }
