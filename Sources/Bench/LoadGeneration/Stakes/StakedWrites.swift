@@ -4,7 +4,7 @@ import Records
 
 /// Writes a key before the load, and another just before each fault. The final reads show whether they were kept.
 ///
-/// An eventually consistent store also gets a write through each node during a fault. Some replica misses it, and has
+/// An eventually consistent store also gets writes through each node during a fault. Some replica misses it, and has
 /// to catch up. The load would hide a replica that doesn't, by overwriting its own keys.
 final class StakedWrites<Operation>: Stakes {
     typealias Stake = StakedWrite<Operation>
@@ -53,6 +53,8 @@ final class StakedWrites<Operation>: Stakes {
     private var latest: UInt64 = 0
     /// When the writes from the load's start have had time to reach all replicas; nil without such writes.
     private var spreadTime: UInt64?
+    /// The overwrites and deletes for the next fault, of keys that exist already, each with its client.
+    private var changes: [(stake: Stake, client: Int)] = []
     private let probes: Probes?
     /// Whether a fault gets a write of each kind. A user's recovery may replay only some. A blackout has its own.
     private let stakesEachKind: Bool
@@ -87,11 +89,32 @@ final class StakedWrites<Operation>: Stakes {
         guard probes != nil, plan.isFromFile, spreadTime == nil else { return }
         let spread = ConvergenceTimes.spreadNanoseconds + Self.tickNanoseconds
         spreadTime = now + spread
+        prepareChanges()
         for chain in chainsOfOtherKinds() {
             write(chain[...], pausing: true) { [self] in
                 spreadTime = min(MonotonicClock.now(), now + .seconds(1)) + spread
             }
         }
+    }
+
+    /// A repair may copy only the keys that a replica lacks. So each node gets keys to change during the next fault.
+    private func prepareChanges() {
+        guard let probes, plan.isFromFile, hasRoom else { return }
+        let kinds = series(seriesCount).enumerated().filter { $1.precursor == 0 }.map(\.offset)
+        for client in 0..<probes.count {
+            for kind in kinds {
+                let own = seriesOfBatch()
+                guard own.indices.contains(kind), !isSettled else { return }
+                placed.append(own[0])
+                send(own[0].write, client) { [self] in if $0 { changes.append((own[kind], client)) } }
+            }
+        }
+    }
+
+    private func makeChanges() {
+        for change in changes { write([change.stake], by: change.client) {} }
+        changes = []
+        prepareChanges()
     }
 
     func place(before fault: Int, at now: UInt64) {
@@ -266,7 +289,10 @@ final class StakedWrites<Operation>: Stakes {
     func noteStrike(at now: UInt64) {
         guard let probes, isThreatened else { return }
         isThreatened = false
-        probes.setAlarm(now + Self.strikeNanoseconds) { [self] _ in write(count: probes.count) }
+        probes.setAlarm(now + Self.strikeNanoseconds) { [self] _ in
+            write(count: probes.count)
+            makeChanges()
+        }
     }
 
     /// Neighbouring clients send these writes, and use neighbouring nodes.

@@ -44,6 +44,8 @@ struct ReplicaRecoveryTests {
             of: [
                 ("no-repair", cut, "the nodes disagreed"),
                 ("no-deletes", blackout, "lacked an acknowledged write"),
+                ("new-keys-only", crash, "the nodes disagreed"),
+                ("no-tombstones", crash, "the nodes disagreed"),
                 ("no-repair", crash, "the nodes disagreed"),
                 ("read-only", crash, "node 0 served writes before the faults, and none after them"),
                 ("no-rejoin", crash, "node 0 served reads before the faults, and none after them"),

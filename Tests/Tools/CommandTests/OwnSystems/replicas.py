@@ -3,6 +3,8 @@
 $FLAW is one of these:
     none
     no-repair      a write that a replica has missed is never sent again
+    new-keys-only  only the first write of a key is sent again
+    no-tombstones  a delete is never sent again
     no-rejoin      a restarted replica refuses all clients
     slow-no-rejoin the same, and before that it takes 1.2 s for each read of a probe
     deaf           a restarted replica acknowledges writes, and drops them
@@ -34,13 +36,24 @@ log.seek(0)
 rows = [json.loads(line) for line in log if line.endswith("\n")]
 values = {key: version for key, version in rows if version[1] or FLAW != "no-deletes"}
 unsent = {peer: dict(values) for peer in os.environ["OTHER_PEERS"].split(",") if peer}
+overwritten = set()
 guard = threading.Lock()
 
 
 def merge(key, version):
     if key not in values or values[key] < version:
+        if key in values:
+            overwritten.add(key)
         values[key] = version
         log.write(json.dumps([key, version]) + "\n")
+
+
+def is_sent_again(key):
+    if FLAW == "new-keys-only":
+        return key not in overwritten
+    if FLAW == "no-tombstones":
+        return values[key][1] != ""
+    return FLAW != "no-repair"
 
 
 def push(peer):
@@ -54,9 +67,8 @@ def push(peer):
                 connection.request("POST", "/", json.dumps(batch))
                 connection.getresponse()
         except (OSError, http.client.HTTPException):
-            if FLAW != "no-repair":
-                with guard:
-                    unsent[peer] = batch | unsent[peer]
+            with guard:
+                unsent[peer] = {key: batch[key] for key in batch if is_sent_again(key)} | unsent[peer]
         connection.close()
 
 
