@@ -124,9 +124,10 @@ package struct GateRun {
             let judge = StoredJudge(baseline: instruments.baseline, host: results.run.host, update: update)
             let (measured, expected) = (CellTrials.of(try results.complete()), cells ?? [])
             let judged = measured.filter { expected.isEmpty || expected.contains($0.cell) }
+            let losses = (results.records.last?.disruptions?.losses ?? []).map { "at the end, \($0)" }
             var report = CheckReport(
                 name: check.name, kind: .stored, findings: judge.findings(stored, measured, expected: expected),
-                notes: judge.notes(stored) + judged.flatMap(\.records).explanationsOfUntested,
+                notes: losses + judge.notes(stored) + judged.flatMap(\.records).explanationsOfUntested,
                 invalidTrials: InvalidTrials(judged.flatMap(\.records)).words)
             report.trials = judged.flatMap(\.records)
             return report

@@ -25,6 +25,15 @@ struct StoredCheckTests {
         #expect(report.outcome == outcome, "\(report.checks)")
     }
 
+    @Test("it names a server that is down at the end")
+    func deadMember() throws {
+        let gate = try GateFixtures.stored("verdict == correct")
+        var disruptions = DisruptionRecord(outages: [], leaders: [], inDoubt: 0)
+        disruptions.losses = ["m3 is down"]
+        let results = try GateFixtures.results(of: gate, change: { $0.disruptions = disruptions })
+        #expect(try GateFixtures.report(on: gate, results).checks[0].notes.contains("at the end, m3 is down"))
+    }
+
     @Test(
         "a stored check compares results with the baseline",
         arguments: [
