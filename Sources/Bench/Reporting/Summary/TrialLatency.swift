@@ -68,8 +68,11 @@ struct TrialLatency {
                 whole.with(OperationRecord(kind: "", completed: $0.totalCount, latency: $0))
             }
         }
-        // A kind may be meant to abort every time.
-        lines.removeAll { $0.1.allSatisfy { $0.operation.latency(atQuantile: 1) == nil } }
+        // A kind may be meant to abort every time. Its few unserved operations aren't its latency then.
+        let isAbsent = { (own: OperationRecord) in
+            own.latency(atQuantile: 1) == nil || (own.declined != nil && own.latency.totalCount == 0)
+        }
+        lines.removeAll { $0.1.map(\.operation).allSatisfy(isAbsent) }
         if !declined.isEmpty { lines.append((row.plan.family == .commit ? "aborted" : "declined", declined)) }
         return Table(
             columns: [Table.Column(title: row.plan.subject.hasUsers ? "latency" : "mean of 64")]

@@ -51,6 +51,17 @@ struct MeasureTests {
         #expect([bank].glance.contains(/aborted +300 ns/))
     }
 
+    @Test("a kind that always aborts gets no latency from the operations of an outage")
+    func abortedKind() {
+        let bank = TrialRecord.made("2pc", family: .commit, mix: "transfer=9,overdraft=1").with {
+            $0.operations = [Self.operation("transfer", [300: 900]), Self.operation("overdraft", [300: 100])]
+            $0.operations[1].declined = $0.operations[1].latency
+            $0.operations[1].unserved = Self.operation("", [1_000_000_000: 5]).latency
+        }
+        let names = TrialLatency(row: ResultRow.all(of: [bank])[0]).table.rows.map { $0[0].text }
+        #expect(names == ["transfer", "aborted"])
+    }
+
     @Test("the spectrum of a lookup keeps its nanoseconds")
     func spectrum() {
         let record = TrialRecord.made("ring").with { $0.operations = [Self.operation("lookup", [7: 100])] }
