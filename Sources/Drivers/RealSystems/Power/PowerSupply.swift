@@ -216,7 +216,8 @@ final class PowerSupply: CallWatcher {
         guard !state.isSampled else { return nil }
         guard closingLoss != nil else { return state.laggards.gap ?? gapOfMoments }
         guard !state.evidence.isRepeated else {
-            return "the further losses of power ended before all moments were tested"
+            return "the further losses of power ended before all moments were tested; "
+                + "more fit into their time on an idle machine, or with a faster restart"
         }
         return "a pass needs further losses of power after the window, which take a steady load, all nodes up, "
             + "and neither --requests nor 'run:'"
