@@ -80,6 +80,19 @@ struct FaultScheduleTests {
         #expect(records.map { $0.failure == nil } == [true, false])
     }
 
+    @Test("a command that begins late puts off the next one, which may end its fault")
+    func lateCommand() throws {
+        cluster.electedAt = 500
+        try run("10ms pause leader; 100ms run: stop a; 600ms run: start a")
+        #expect(cluster.applied.suffix(2) == ["500 run: stop a", "1000 run: start a"])
+    }
+
+    @Test("a unit may stand apart from its number, and a command keeps its text")
+    func units() throws {
+        #expect(try TimedFault(parsing: "2 s kill 0 for 2 seconds") == TimedFault(parsing: "2s kill 0 for 2s"))
+        #expect(try TimedFault(parsing: "2 s run: echo 1  2 s").command == "echo 1  2 s")
+    }
+
     @Test("a fault that names the leader waits for the election, and dead nodes aren't asked")
     func election() throws {
         cluster.electedAt = 50

@@ -7,6 +7,8 @@ struct FaultLengths {
 
     /// Notes that a fault has happened, at a time from the window's start.
     mutating func note(_ fault: TimedFault, at time: UInt64) {
+        // Any command may be the one that ends the command before it.
+        if fault.command != nil { begun.removeAll { $0.planned.command != nil } }
         guard fault.form?.isEnding == true else {
             return begun.append((fault, time - min(time, fault.afterNanoseconds)))
         }
@@ -26,7 +28,8 @@ struct FaultLengths {
 extension TimedFault {
     /// Whether it ends faults of another's kind.
     fileprivate func ends(_ other: TimedFault) -> Bool {
-        switch (form, other.form) {
+        if command != nil { return other.command != nil }
+        return switch (form, other.form) {
         case (.resume, .pause), (.client(_, .resume), .client(_, .pause)), (.client(_, .restart), .client(_, .kill)):
             true
         case (.restart, let other?): other.killedNode != nil

@@ -109,6 +109,7 @@ package struct FaultSchedule {
             if next.command != nil {
                 target.prepare(forFault: records.count)
                 run(left.removeFirst(), target)
+                lengths.note(next, at: target.now &- start)
                 endWait(target)
                 continue
             }
@@ -168,7 +169,8 @@ package struct FaultSchedule {
 
     /// Starts the commands that an earlier fault has delayed beyond the window, since they may bring a server back.
     package mutating func runOverdueCommands(_ target: any FaultTarget) {
-        while !followsEvents, !commands.isEmpty, left.first?.command != nil, nextDue <= target.now {
+        while !followsEvents, !commands.isEmpty, let next = left.first, next.command != nil {
+            guard start + next.afterNanoseconds <= target.now else { return }
             run(left.removeFirst(), target)
             guard let last = records.indices.last, records[last].failure == nil else { continue }
             records[last].failure = "it began only after the window; raise --duration"

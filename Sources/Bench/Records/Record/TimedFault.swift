@@ -30,7 +30,8 @@ public struct TimedFault: Sendable, Hashable, Codable {
     /// Reads a time and a fault.
     ///
     /// - Throws: `FaultTextError`, which lists the valid forms.
-    public init(parsing text: String) throws(FaultTextError) {
+    public init(parsing typed: String) throws(FaultTextError) {
+        let text = Self.joiningUnits(in: typed)
         if text.hasPrefix("every ") {
             self = try Repetition(parsing: text).template
             return
@@ -62,6 +63,22 @@ public struct TimedFault: Sendable, Hashable, Codable {
         afterNanoseconds = time
         parsedText = Parsed(String(parts[1]))
         if command == nil { _ = try fault(leader: NodeID(0)) }
+    }
+
+    /// Turns `2 s` and `2 seconds` into `2s`, except in a command.
+    private static func joiningUnits(in text: String) -> String {
+        let units = ["ms": "ms", "s": "s", "sec": "s", "second": "s", "seconds": "s"]
+        var words: [Substring] = []
+        var isCommand = false
+        for word in text.split(separator: " ", omittingEmptySubsequences: false) {
+            isCommand = isCommand || command(in: word) != nil
+            if !isCommand, let unit = units[String(word)], words.last?.last?.isNumber == true {
+                words[words.count - 1] += unit
+            } else {
+                words.append(word)
+            }
+        }
+        return words.joined(separator: " ")
     }
 
     /// Returns the fault's form, with `leader` in place of every role and of the node that a bare `restart` starts.
