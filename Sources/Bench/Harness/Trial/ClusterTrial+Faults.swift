@@ -11,8 +11,8 @@ extension ClusterTrial {
             quietUsers?.note(fault)
         }
         target.lossRole = environment.isSearch ? .sampled : furtherLosses == nil ? .planned : .repeatable
-        var earlyErrors: [ServerErrorRecord]?
-        target.beforeCommand = { [load] in earlyErrors = earlyErrors ?? load.status().serverErrors }
+        let commands = CommandWatch(windowStart: start) { [load] in load.status().serverErrors }
+        target.commandWatch = commands
         if let quietUsers {
             target.stake = quietUsers.hold
             target.afterStrikes = { [drill = target.drill] in quietUsers.releaseIfDue(beside: drill) }
@@ -23,10 +23,7 @@ extension ClusterTrial {
         seen.leaders = schedule.leaders
         noteDeadNodes(after: schedule)
         seen.load?.isDrillLate = target.drill.hasOutlastedWindow
-        if let earlyErrors {
-            seen.load?.drillErrors.before = earlyErrors
-            seen.load?.drillErrors.all = load.status().serverErrors
-        }
+        seen.load?.commands = commands.finish(ends: target.drill.endTimes)
         load.tell(.reconnect)
         if plan.isDrill, let warning = target.drill.warning(about: seen.faults) { environment.note(warning) }
         if let notice = target.drill.noticeOfRunningCommands { environment.note(notice) }

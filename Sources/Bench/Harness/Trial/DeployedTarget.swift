@@ -19,7 +19,7 @@ struct DeployedTarget: FaultTarget {
     let hasServedWrite: () -> Bool
     let endWindow: () -> Void
     let drill: Drill
-    var beforeCommand: () -> Void = {}
+    var commandWatch: CommandWatch?
     /// Applies a fault to the clients. A command has only its text.
     var strike: (_ text: String, Fault?) -> Void
 
@@ -75,6 +75,7 @@ struct DeployedTarget: FaultTarget {
     }
 
     func apply(_ fault: Fault) throws {
+        commandWatch?.noteNextFault(isCommand: false)
         // Clients notice a kill before it is complete, so its period must begin first.
         let isKill =
             switch fault {
@@ -89,6 +90,7 @@ struct DeployedTarget: FaultTarget {
     var cutsPowerOfDeadNodes: Bool { true }
 
     func cutPower(_ fault: Fault, number: Int, along others: [NodeID]) throws {
+        commandWatch?.noteNextFault(isCommand: false)
         strike("\(fault)", fault)
         let stakes = PowerStakes(place: { stake(number) }, load: load, role: lossRole)
         try deployment.abilities.withholdSyncs?(fault.nodes + others, stakes)
@@ -96,8 +98,9 @@ struct DeployedTarget: FaultTarget {
     }
 
     func start(_ command: TimedFault) throws {
-        beforeCommand()
+        commandWatch?.noteNextFault(isCommand: true)
         try drill.start(command.command ?? "")
+        commandWatch?.noteCommand(startedAt: now)
         strike(command.text, nil)
     }
 

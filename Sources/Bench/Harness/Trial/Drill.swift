@@ -4,6 +4,7 @@ import LoadGeneration
 import LoopbackRuntime
 import Measurement
 import Records
+import Synchronization
 import UserText
 
 /// Runs the user's commands among a trial's faults.
@@ -24,6 +25,7 @@ final class Drill {
     private var processes: [pid_t] = []
     /// The commands that haven't been seen to end.
     private var running: Set<pid_t> = []
+    private let ends = EndTimes()
     private var deadline: UInt64?
     /// How long the servers took to name their leader before the first command.
     private var lookNanoseconds: UInt64?
@@ -84,6 +86,7 @@ final class Drill {
                 host + start + ["/bin/sh", "-c", command], input: input, output: file, errors: file)
         else { throw DeploymentError("it couldn't be started: \(String(cString: strerror(errno)))") }
         if processes.isEmpty || command.contains(Self.leaderName) { struck = leader }
+        ends.watch(process, as: processes.count)
         processes.append(process)
         running.insert(process)
     }
@@ -116,6 +119,9 @@ final class Drill {
             _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC)
         }
     }
+
+    /// When each command has ended, by its position.
+    var endTimes: [Int: UInt64] { ends.all }
 
     var isInterrupted: Bool { interruption.isRequested }
 
@@ -176,5 +182,20 @@ final class Drill {
         let known = values.map { "$\($0) is \(Printable.line($1))" }.sorted().listed()
         return "the drill ended early, so see to your servers; its next command was: \(next)"
             + (values.isEmpty ? "" : " (\(known))")
+    }
+}
+
+/// Notes when processes end. They keep their status.
+private final class EndTimes: Sendable {
+    private let times = Mutex<[Int: UInt64]>([:])
+
+    var all: [Int: UInt64] { times.withLock { $0 } }
+
+    func watch(_ process: pid_t, as number: Int) {
+        Thread.detachNewThread { [self] in
+            var facts = siginfo_t()
+            while waitid(P_PID, id_t(process), &facts, WEXITED | WNOWAIT) != 0, errno == EINTR {}
+            times.withLock { $0[number] = MonotonicClock.now() }
+        }
     }
 }

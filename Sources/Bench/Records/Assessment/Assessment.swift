@@ -137,17 +137,18 @@ package enum Assessment {
     private static func noteUnnoticedCommands(in record: inout TrialRecord, _ load: LoadObservation) {
         let plan = record.plan
         // The clients of a repeat wait while its commands run, and so notice nothing.
-        let needsSign = plan.hasOnlyCommands && plan.drillEvidence != .exitCode && !plan.isQuietRepeat
+        let needsSign = plan.needsSignOfCommands && !plan.isQuietRepeat
         guard needsSign || load.isDrillLate, !record.isInterrupted else { return }
-        guard record.faults.allSatisfy({ $0.failure == nil }), !record.showsCommands(load.drillErrors) else { return }
-        let aimed = record.faults.firstIndex { $0.fault.contains(TimedFault.leaderVariable) }
-        guard let place = load.isDrillLate ? record.faults.indices.last : aimed ?? record.faults.indices.first else {
-            return
-        }
+        guard record.faults.allSatisfy({ $0.failure == nil }) else { return }
+        guard !CommandEvidence(record, load.commands).hasStruck else { return }
+        let places = record.faults.indices.filter { TimedFault.command(in: record.faults[$0].fault) != nil }
+        let aimed = places.first { record.faults[$0].fault.contains(TimedFault.leaderVariable) }
+        guard let place = load.isDrillLate ? places.last : aimed ?? places.first else { return }
         record.faults[place].failure =
             load.isDrillLate
-            ? "a command was still running at the window's end, and the clients noticed nothing"
-            : "the clients noticed nothing; if they aren't meant to, add --drill-evidence exit-code"
+            ? "a command was still running at the window's end, and no clear outage had begun"
+            : "no clear outage followed it, and no server was seen to go down; "
+                + "if that is intended, add --drill-evidence exit-code"
         record.faults[place].wasReached = false
     }
 

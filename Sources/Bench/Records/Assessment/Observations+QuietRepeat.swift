@@ -35,7 +35,16 @@ extension Observations {
         let gap = Evidence(unstaked, Assessment.facts(in: unstaked)).gap ?? other.history?.fencing?.reason
         quietRepeat = QuietObservation(
             faults: (quietRepeat?.faults ?? []) + faults,
-            gap: gap ?? disturbance)
+            gap: gap ?? disturbance ?? lackOfSign(in: other))
+    }
+
+    /// A probe looks only for a long outage. A shorter one must at least cost the waiting clients their connections.
+    private func lackOfSign(in repetition: Observations) -> String? {
+        let plan = measured.plan
+        guard plan.hasOnlyCommands, plan.needsSignOfCommands, commandOutage == nil else { return nil }
+        let evidence = CommandEvidence(Assessment.facts(in: repetition), repetition.load?.commands ?? [])
+        guard !evidence.hasStruckIdleClients else { return nil }
+        return "no client noticed the commands; if they check their own effect, add --drill-evidence exit-code"
     }
 }
 

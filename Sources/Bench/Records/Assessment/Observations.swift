@@ -79,7 +79,8 @@ package struct LoadObservation: Sendable {
     package var hasLoneWriter = false
     /// Whether a command of the user's still ran when the window ended.
     package var isDrillLate = false
-    package var drillErrors = DrillErrors()
+    /// The user's commands that were started.
+    package var commands: [CommandObservation] = []
     /// The service of each kind of operation on each side; empty in a trial without faults.
     package var service: [KindService] = []
     /// The kinds whose service was back when the load went on after the window.

@@ -160,6 +160,8 @@ public struct Threshold: Sendable, CustomStringConvertible {
                     + (holds.map(ending) ?? "how much longer isn't known, so '\(text)' fails"))
         }
         guard let value = figure, let holds = holds(for: value) else {
+            let isMissed = metric.name.hasPrefix("outage") && record.validity.has(.faultMissed)
+            if isMissed { return result(nil, "\(metric.name) doesn't count after a missed fault, so '\(text)' fails") }
             return result(nil, "\(metric.name) was not measured, so '\(text)' fails")
         }
         let doubt = tooFew(row).map { ", from too few operations (\($0) independent ones are needed)" } ?? ""

@@ -58,7 +58,7 @@ package struct DisruptionRecord: Sendable, Codable, Hashable {
 
 extension TrialRecord {
     /// Tells whether neither the load nor a stop of the generator explains an outage.
-    func makeTestOfOutages() -> (OutageRecord) -> Bool {
+    private func makeTestOfOutages() -> (OutageRecord) -> Bool {
         // A long outage raises the median too.
         let quick = max(allOperations.latency.value(atPercentile: 1) ?? 0, plan.paceOfSurroundings.nanoseconds / 4)
         let usual = max(2 &* plan.longestHoldNanoseconds, 2 &* (generator.stoppedNanoseconds ?? 0))
@@ -73,7 +73,7 @@ extension TrialRecord {
     }
 
     /// A partition's other side is meant to fail, and a lock's users are meant to wait.
-    private var partialOutages: [OutageRecord] {
+    var partialOutages: [OutageRecord] {
         guard let all = disruptions?.partialOutages, !all.isEmpty, sides.count < 2 else { return [] }
         let isSwallowed = makeTestOfLostRequests()
         let isUnusual = makeTestOfOutages()
@@ -162,5 +162,12 @@ extension TrialRecord {
             outage.isLowerBound = outage.isUnended
         }
         return outage
+    }
+
+    /// Whether the clients have noticed nothing at all: no error, no change of leader and no unusual wait.
+    package var isUndisturbed: Bool {
+        allOperations.errorCount == 0 && serverErrors == nil && incidents?.contains { $0.end != nil } != true
+            && disruptions?.leaders.isEmpty != false && disruptions?.losses == nil
+            && disruptions?.partialOutages?.contains { $0.nanoseconds > usualOutageNanoseconds } != true
     }
 }

@@ -46,6 +46,9 @@ extension PlannedTrial {
     /// Whether there are such commands, and no other faults.
     package var hasOnlyCommands: Bool { hasCommands && faults.allSatisfy { $0.command != nil } }
 
+    /// Whether the clients must notice such commands.
+    package var needsSignOfCommands: Bool { hasCommands && drillEvidence != .exitCode }
+
     /// Whether such a command strikes servers that coordbench hasn't started.
     package var isDrill: Bool { hasCommands && !subject.startsNodes }
 

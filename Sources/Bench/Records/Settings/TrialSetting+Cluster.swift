@@ -72,7 +72,7 @@ extension TrialSetting {
         name: "drill-evidence", appliesTo: \.hasConnections,
         reading: .init(into: \.drillEvidence) { $0.drillEvidence },
         help:
-            "What shows that your 'run:' commands have struck. clients: they notice an error, a long wait or a new "
+            "What shows that your 'run:' commands have struck. clients: they see an outage, a dead server or a new "
             + "leader. exit-code: the commands succeed, so make them fail if they miss.",
         usual: "clients", example: "clients, exit-code", number: .one,
         values: { $0.drillEvidence == .exitCode ? [DrillEvidence.exitCode.rawValue] : [] })

@@ -50,7 +50,8 @@ enum Disruptions {
 
     private static func unnoticedDrill(in records: [TrialRecord]) -> [Sentence] {
         let isUnnoticed = records.contains {
-            $0.plan.hasOnlyCommands && !$0.mayShowCommands && $0.faults.allSatisfy { $0.failure == nil }
+            $0.plan.hasOnlyCommands && $0.isUndisturbed && !$0.verdict.isViolated
+                && $0.faults.allSatisfy { $0.failure == nil }
         }
         let text = "The clients saw no error, no long wait and no change of leader. Check that your command struck."
         return isUnnoticed ? [Sentence(topic: "No effect", text: text, tone: .doubt)] : []

@@ -5,16 +5,25 @@ import Testing
 
 @Suite("The evidence that a user's command has struck")
 struct UnnoticedCommandTests {
-    private static let drill = ["1s run: ./restart"]
+    /// A command runs for 10 ms at second 1, and all operations fail in some spans of milliseconds.
+    private func drill(failing spans: [Range<UInt64>] = [], beside others: [String] = []) throws -> Observations {
+        var seen = try ObservedTrial.observations(faults: ["1s run: ./restart"] + others) { _, time in
+            spans.contains { $0.contains(time) } ? .failed(.rejected) : .answered
+        }
+        seen.load?.commands = [CommandObservation(span: .seconds(1)..<(.milliseconds(1_010)))]
+        return seen
+    }
 
-    private func error(_ text: String, at server: String = "a") -> ServerErrorRecord {
+    private func isMissed(_ seen: Observations) -> Bool { seen.assessed.validity.has(.faultMissed) }
+
+    private func error(_ text: String, at server: String) -> ServerErrorRecord {
         ServerErrorRecord(server: server, text: text, count: 1)
     }
 
     @Test("commands that no client notices have no pass, unless the user vouches for their exit codes")
     func idle() throws {
-        var seen = try ObservedTrial.observations(faults: Self.drill)
-        #expect(!seen.passes && seen.assessed.validity.has(.faultMissed))
+        var seen = try drill()
+        #expect(!seen.passes && isMissed(seen))
         #expect(seen.assessed.verdict.reason?.contains("--drill-evidence exit-code") == true)
         seen.measured.plan.drillEvidence = .exitCode
         #expect(seen.passes)
@@ -22,35 +31,52 @@ struct UnnoticedCommandTests {
         #expect(!seen.passes)
     }
 
-    @Test("an outage counts only if it follows the command", arguments: [300, 1_500] as [UInt64])
+    @Test("an outage counts only if it begins with the command", arguments: [300, 1_100, 2_500] as [UInt64])
     func outage(from start: UInt64) throws {
-        let seen = try ObservedTrial.observations(faults: Self.drill) { _, time in
-            (start..<start + 300).contains(time) ? .failed(.rejected) : .answered
-        }
-        #expect(seen.assessed.validity.has(.faultMissed) == (start < 1_000))
+        var seen = try drill(failing: [start..<start + 300])
+        #expect(isMissed(seen) == (start != 1_100))
+        seen.load?.commands[0].span = .seconds(1)..<(.seconds(3))
+        #expect(isMissed(seen) == (start == 300))
     }
 
-    @Test("a wait counts only if a busy machine can't explain it", arguments: [200, 900] as [UInt64])
-    func wait(milliseconds: UInt64) throws {
-        var seen = try ObservedTrial.observations(faults: Self.drill)
-        let wait = OutageRecord(.seconds(2)..<(.seconds(2) + .milliseconds(milliseconds)))
-        seen.measured.disruptions = DisruptionRecord(outages: [], partialOutages: [wait], leaders: [], inDoubt: 0)
-        #expect(seen.assessed.validity.has(.faultMissed) == (milliseconds == 200))
+    @Test("a stray error doesn't count, nor an outage like one that came without the command")
+    func background() throws {
+        #expect(isMissed(try drill(failing: [1_100..<1_110])))
+        #expect(isMissed(try drill(failing: [100..<400, 1_100..<1_400])))
     }
 
-    @Test("an error counts only if its kind is new", arguments: ["busy for 12 ms", "(connection refused)"])
-    func errors(text: String) throws {
-        var seen = try ObservedTrial.observations(faults: Self.drill)
-        seen.load?.drillErrors.before = [error("busy for 7 ms")]
-        seen.load?.drillErrors.all = [error("busy for 7 ms"), error(text, at: "b")]
-        #expect(seen.passes == text.contains("refused"))
+    @Test("nor does the outage of another fault")
+    func otherFault() throws {
+        #expect(isMissed(try drill(failing: [2_000..<2_500], beside: ["2s kill 0", "2500ms restart 0"])))
+    }
+
+    @Test(
+        "a server that begins to refuse connections counts, and one that closes them doesn't",
+        arguments: [
+            ("(Connection refused)", "b", false), ("(Connection refused)", "a", true), ("(it ended)", "b", true),
+        ])
+    func errors(text: String, server: String, missed: Bool) throws {
+        var seen = try drill()
+        seen.load?.commands[0].earlierErrors = [error("(Connection refused)", at: "a")]
+        seen.load?.commands[0].laterErrors = [error(text, at: server)]
+        #expect(isMissed(seen) == missed)
     }
 
     @Test("a new leader counts only after the command", arguments: [500, 1_500] as [UInt64])
     func leader(at milliseconds: UInt64) throws {
-        var seen = try ObservedTrial.observations(faults: Self.drill)
+        var seen = try drill()
         let change = DisruptionRecord.LeaderChange(afterNanoseconds: .milliseconds(milliseconds), leader: "b")
         seen.measured.disruptions = DisruptionRecord(outages: [], leaders: [change], inDoubt: 0)
         #expect(seen.passes == (milliseconds > 1_000))
+    }
+
+    @Test("without a long outage, a repeat must cost its clients a connection", arguments: [false, true])
+    func repetition(hasStruck: Bool) throws {
+        var seen = try drill()
+        var repeated = try drill()
+        repeated.measured.plan.isQuietRepeat = true
+        repeated.load?.commands[0].laterErrors = hasStruck ? [error("(the connection ended)", at: "a")] : []
+        seen.add(quietRepeat: repeated, disturbance: nil)
+        #expect((seen.quietRepeat?.gap == nil) == hasStruck)
     }
 }

@@ -53,7 +53,7 @@ struct DrillServerTests {
             ]
             let (result, record) = try await run(
                 "\(address) --duration 5s --fail-if 'outage > 1h'", faults: faults, in: own)
-            result.expect(status: 3, error: "outage_max_ns was not measured")
+            result.expect(status: 3, error: "count after a missed fault")
             #expect(
                 record?.faults.map { $0.failure?.suffix(19) } == [nil, "code 3: no such pod", "RDBENCH_LEADER_NAME"])
             #expect(record?.validity.has(.faultMissed) == true)

@@ -1,0 +1,84 @@
+/// What a trial has seen of one of the user's commands.
+package struct CommandObservation: Sendable {
+    /// When it ran, from the window's start. It ends at `.max` if it was still running.
+    package var span: Range<UInt64>
+    /// The errors that the clients had got before it.
+    package var earlierErrors: [ServerErrorRecord] = []
+    /// The same before the next fault, or at the window's end.
+    package var laterErrors: [ServerErrorRecord] = []
+
+    package init(span: Range<UInt64>) { self.span = span }
+
+    /// The errors that their servers first gave after its start.
+    var newErrors: [ServerErrorRecord] {
+        laterErrors.filter { error in !earlierErrors.contains { $0.server == error.server && $0.text == error.text } }
+    }
+}
+
+/// Decides whether the user's commands have struck.
+///
+/// Healthy servers also stall, give a stray error, or close an idle connection. So these count only if they make a clear
+/// outage, which begins while a command runs or just after.
+struct CommandEvidence {
+    private static let leastOutageNanoseconds = UInt64.milliseconds(200)
+    private static let graceNanoseconds = UInt64.milliseconds(500)
+
+    private let record: TrialRecord
+    private let commands: [CommandObservation]
+    private let start: UInt64
+
+    init(_ record: TrialRecord, _ commands: [CommandObservation]) {
+        self.record = record
+        self.commands = commands
+        start = commands.first?.span.lowerBound ?? 0
+    }
+
+    var hasStruck: Bool { hasLostServer || hasNewLeader || hasWholeOutage || hasPartialOutage }
+
+    /// Clients that only wait can't have an outage, but they lose their connections.
+    var hasStruckIdleClients: Bool { hasStruck || commands.contains { !$0.newErrors.isEmpty } }
+
+    private var hasLostServer: Bool {
+        if record.disruptions?.losses != nil || record.incidents?.contains(where: { $0.end != nil }) == true {
+            return true
+        }
+        return commands.flatMap(\.newErrors).contains { $0.text.lowercased().contains("connection refused") }
+    }
+
+    private var hasNewLeader: Bool { record.disruptions?.leaders.contains { $0.afterNanoseconds >= start } == true }
+
+    /// One that follows a command must stand out from all that follow none.
+    private var hasWholeOutage: Bool {
+        let all = record.availability.flatMap { $0.outages ?? [] }
+        let others = all.filter { !followsCommand($0) && (record.plan.hasOnlyCommands || isEarlier($0)) }
+        return all.contains { followsCommand($0) && standsOut($0, from: others) }
+    }
+
+    /// Clients of a server that is cut off wait again and again, so only earlier waits are the measure.
+    private var hasPartialOutage: Bool {
+        let earlier = (record.disruptions?.partialOutages ?? []).filter(isEarlier)
+        let hadErrors = commands.first?.earlierErrors.isEmpty == false
+        return record.partialOutages.contains {
+            followsCommand($0) && standsOut($0, from: earlier) && !($0.hasFailures && hadErrors)
+        }
+    }
+
+    private func standsOut(_ outage: OutageRecord, from others: [OutageRecord]) -> Bool {
+        let longest = max(others.map(\.nanoseconds).max() ?? 0, record.generator.stoppedNanoseconds ?? 0)
+        return outage.nanoseconds >= max(Self.leastOutageNanoseconds, record.usualOutageNanoseconds, 2 &* longest)
+    }
+
+    private func isEarlier(_ outage: OutageRecord) -> Bool { outage.fromNanoseconds < start && !followsCommand(outage) }
+
+    private func followsCommand(_ outage: OutageRecord) -> Bool {
+        // An outage begins with an operation that was under way, or with the next one of a slow load.
+        let lead = max(OutageRecord.noteworthyNanoseconds, record.usualOutageNanoseconds)
+        let gap = record.windowNanoseconds / max(1, record.allOperations.completed + record.allOperations.errorCount)
+        let grace = Self.graceNanoseconds + 2 * gap
+        let from = outage.fromNanoseconds
+        return commands.contains {
+            outage.toNanoseconds > $0.span.lowerBound && from + lead >= $0.span.lowerBound
+                && from - min(from, grace) <= $0.span.upperBound
+        }
+    }
+}
