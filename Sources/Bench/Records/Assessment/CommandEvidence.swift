@@ -35,8 +35,8 @@ struct CommandEvidence {
 
     var hasStruck: Bool { hasLostServer || hasNewLeader || hasWholeOutage || hasPartialOutage }
 
-    /// Clients that only wait can't have an outage, but they lose their connections.
-    var hasStruckIdleClients: Bool { hasStruck || commands.contains { !$0.newErrors.isEmpty } }
+    /// The wait of clients that are held back looks like an outage, so only their lost connections count.
+    var hasStruckIdleClients: Bool { hasLostServer || hasNewLeader || commands.contains { !$0.newErrors.isEmpty } }
 
     private var hasLostServer: Bool {
         if record.disruptions?.losses != nil || record.incidents?.contains(where: { $0.end != nil }) == true {

@@ -73,7 +73,7 @@ struct UnnoticedCommandTests {
     @Test("without a long outage, a repeat must cost its clients a connection", arguments: [false, true])
     func repetition(hasStruck: Bool) throws {
         var seen = try drill()
-        var repeated = try drill()
+        var repeated = try drill(failing: [1_000..<2_000])
         repeated.measured.plan.isQuietRepeat = true
         repeated.load?.commands[0].laterErrors = hasStruck ? [error("(the connection ended)", at: "a")] : []
         seen.add(quietRepeat: repeated, disturbance: nil)
