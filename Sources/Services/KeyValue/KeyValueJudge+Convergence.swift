@@ -4,7 +4,7 @@ import Verification
 extension KeyValueJudge: ConvergingJudge {
     package var awaitsConvergence: Bool { promise == .eventual }
 
-    package func divergence(ofReadsSince start: UInt64, faults: ClosedRange<UInt64>?, isReplicated: Bool) -> String? {
+    package func divergence(ofReadsSince start: UInt64, faults: FaultTimes, isReplicated: Bool) -> String? {
         let history = history
         var final: [UInt32: UInt64] = [:]
         var disputed: Set<UInt32> = []
@@ -39,9 +39,10 @@ extension KeyValueJudge: ConvergingJudge {
 
 /// Decides which of two writes an eventually consistent store must keep.
 ///
-/// Replicas may order writes in any way if neither had spread when the other began. A fault may lose such a write.
+/// Replicas may order writes in any way if neither had spread when the other began. A crash may lose a write
+/// that hasn't spread.
 private struct Replacement {
-    let faults: ClosedRange<UInt64>?
+    let faults: FaultTimes
     let isReplicated: Bool
 
     private static let spreadNanoseconds = ConvergenceTimes.spreadNanoseconds
@@ -53,18 +54,20 @@ private struct Replacement {
         let kept = origin?.latestEffect ?? 0
         guard kept < write.invokedNanoseconds else { return false }
         guard isReplicated else { return true }
-        let calm = faults?.upperBound ?? 0
-        if let faults, write.invokedNanoseconds < calm {
-            guard let origin else { return write.returnedNanoseconds + Self.copyNanoseconds < faults.lowerBound }
-            let hadSpread = write.returnedNanoseconds + Self.spreadNanoseconds < faults.lowerBound
-            // Until the first fault, a client stays with its replica.
-            return hadSpread
-                && (origin.client == write.client || write.invokedNanoseconds - kept > Self.spreadNanoseconds)
+        guard let origin else { return outlastsCrashes(write, after: Self.copyNanoseconds) }
+        guard outlastsCrashes(write, after: Self.spreadNanoseconds) else { return false }
+        // Until the first fault, a client stays with its replica.
+        let firstFault = faults.disturbances.first?.lowerBound ?? .max
+        if origin.client == write.client, write.returnedNanoseconds < firstFault { return true }
+        return faults.hasCalm(of: Self.spreadNanoseconds, from: kept, to: write.invokedNanoseconds)
+    }
+
+    /// Whether a write has had some calm time before the next crash, or no crash has followed.
+    private func outlastsCrashes(_ write: KeyValueOperation, after nanoseconds: UInt64) -> Bool {
+        guard let crash = faults.crashes.first(where: { $0.upperBound >= write.invokedNanoseconds }) else {
+            return true
         }
-        guard let origin else { return true }
-        // Without faults, a client stays with its replica.
-        if origin.client == write.client, faults == nil { return true }
-        return write.invokedNanoseconds - max(kept, calm) > Self.spreadNanoseconds
+        return faults.hasCalm(of: nanoseconds, from: write.returnedNanoseconds, to: crash.lowerBound)
     }
 }
 

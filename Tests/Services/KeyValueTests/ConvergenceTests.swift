@@ -35,7 +35,9 @@ struct ConvergenceTests {
 
     private func diverges(_ judge: KeyValueJudge, faults: ClosedRange<UInt64>? = nil, isReplicated: Bool = true) -> Bool
     {
-        judge.divergence(ofReadsSince: Self.end, faults: faults, isReplicated: isReplicated) != nil
+        let spans = faults.map { [$0] } ?? []
+        let times = FaultTimes(disturbances: spans, crashes: spans)
+        return judge.divergence(ofReadsSince: Self.end, faults: times, isReplicated: isReplicated) != nil
     }
 
     @Test("replicas must agree, on either of two writes that are close in time")
@@ -72,6 +74,16 @@ struct ConvergenceTests {
         let history = try judge(by: client, reads: [Self.first])
         #expect(diverges(history, faults: UInt64.seconds(4)...UInt64.seconds(5)) == (client == 0))
         #expect(!diverges(history, faults: UInt64.seconds(3)...UInt64.seconds(5)))
+    }
+
+    @Test(
+        "a write during a fault must outlast it, unless a crash follows before it has spread",
+        arguments: [(nil, true), (7, false), (9, true)] as [(UInt64?, Bool)])
+    func duringFault(crash: UInt64?, mustLast: Bool) throws {
+        let crashes = crash.map { [UInt64.seconds($0)...UInt64.seconds($0)] } ?? []
+        let times = FaultTimes(disturbances: [UInt64.seconds(4)...UInt64.seconds(6)] + crashes, crashes: crashes)
+        let history = try judge(secondAt: 5_000, reads: [Self.first])
+        #expect((history.divergence(ofReadsSince: Self.end, faults: times, isReplicated: true) != nil) == mustLast)
     }
 
     @Test("reads that find only the values from before the load prove nothing")

@@ -38,7 +38,7 @@ extension LoadSession {
 
     private func compareReplicas(since start: UInt64, until deadline: UInt64) {
         let found = withConvergingJudge {
-            $0.divergence(ofReadsSince: start, faults: faultSpan, isReplicated: plan.nodes > 1)
+            $0.divergence(ofReadsSince: start, faults: FaultTimes(of: strikes), isReplicated: plan.nodes > 1)
         }
         let limit = Quantity.describe(nanoseconds: plan.pace.timeout(Self.convergence.limit))
         divergence = found.map { "\(limit) after the load, \($0)" }
@@ -47,17 +47,6 @@ extension LoadSession {
         guard start < deadline else { return end(now) }
         loop.alarms.set(at: now + Self.convergence.pause) { [unowned self] in readReplica(0, since: $0, until: deadline)
         }
-    }
-
-    /// A cut or a pause that no other fault ends lasts until the window does.
-    private var faultSpan: ClosedRange<UInt64>? {
-        guard let first = strikes.first, let last = strikes.last
-        else { return nil }
-        let forms = plan.faults.compactMap(\.form)
-        let staysCut = forms.last { $0.isCut || $0 == .heal }?.isCut == true
-        let pauses = forms.count { if case .pause = $0 { true } else { false } }
-        let resumptions = forms.count { if case .resume = $0 { true } else { false } }
-        return first...(staysCut || pauses > resumptions || plan.hasCommands ? .max : last)
     }
 
     private func withConvergingJudge<Value>(_ body: (any ConvergingJudge) -> Value?) -> Value? {

@@ -24,7 +24,7 @@ extension LoadSession {
             default: break
             }
             load.recorder.availability?.strike(fault, at: MonotonicClock.now())
-            noteStrike()
+            noteStrike(fault)
             if fault.isRestart { stakes?.noteRestart() }
             beginProbes()
         }
@@ -34,14 +34,14 @@ extension LoadSession {
     package func beginPeriod(since fault: String) {
         loop.perform { [self] in
             load.recorder.availability?.beginPeriod(since: fault, at: MonotonicClock.now())
-            noteStrike()
+            noteStrike(nil)
             stakes?.noteCommand(at: MonotonicClock.now())
         }
     }
 
-    private func noteStrike() {
+    private func noteStrike(_ fault: Fault?) {
         let now = MonotonicClock.now()
-        strikes.append(now)
+        strikes.append(Strike(time: now, fault: fault))
         stakes?.noteStrike(at: now)
     }
 

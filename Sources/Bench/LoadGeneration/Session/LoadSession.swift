@@ -34,7 +34,7 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
     var leadUp: PowerLossLeadUp?
     var recovery = RecoveryTest()
     /// When each fault struck.
-    var strikes: [UInt64] = []
+    var strikes: [Strike] = []
     var isInterrupted = false
     /// The rest of the window that was closed so that the judge can settle, in nanoseconds.
     var nanosecondsLeft: UInt64 = 0

@@ -3,9 +3,6 @@ import ProtocolKit
 import Records
 
 /// Writes a key before the load, and another just before each fault. The final reads show whether they were kept.
-///
-/// An eventually consistent store also gets writes through each node during a fault. Some replica misses it, and has
-/// to catch up. The load would hide a replica that doesn't, by overwriting its own keys.
 final class StakedWrites<Operation>: Stakes {
     typealias Stake = StakedWrite<Operation>
     /// Sends an operation with the client that a script's operation at this place has.
@@ -23,10 +20,6 @@ final class StakedWrites<Operation>: Stakes {
     private static var mostEarly: Int { 1_000 }
     private static var mostEarlyReads: Int { 64 }
     private static var mostFailures: Int { 16 }
-    /// The time in which a fault takes effect.
-    private static var strikeNanoseconds: UInt64 { .milliseconds(50) }
-    /// The pause between two old writes of a key. Replicas may order them by a coarse clock.
-    private static var tickNanoseconds: UInt64 { .milliseconds(20) }
 
     /// The writes so far. The prologue makes the first.
     private(set) var placed: [Stake]
@@ -46,21 +39,16 @@ final class StakedWrites<Operation>: Stakes {
     /// The number of its latest write, unless that has been answered.
     private var unanswered: Int?
     private let send: Send
-    private let plan: PlannedTrial
+    let plan: PlannedTrial
     private let waitNanoseconds: UInt64
     /// The time until which the next fault waits for the latest write; 0 once that has ended.
     private var deadline: UInt64 = 0
     private var latest: UInt64 = 0
-    /// When the writes from the load's start have had time to reach all replicas; nil without such writes.
-    private var spreadTime: UInt64?
-    /// The overwrites and deletes for the next fault, of keys that exist already, each with its client.
-    private var changes: [(stake: Stake, client: Int)] = []
-    private let probes: Probes?
+    var replicas = ReplicaStakes<Operation>()
+    let probes: Probes?
     /// Whether a fault gets a write of each kind. A user's recovery may replay only some. A blackout has its own.
-    private let stakesEachKind: Bool
-    /// Whether the next strike is that of a fault which may make servers lose state.
-    private var isThreatened = false
-    private var isSettled = false
+    let stakesEachKind: Bool
+    private(set) var isSettled = false
 
     /// Nil if the load has no such writes.
     init?<Source: WriteStakingSource>(
@@ -79,46 +67,16 @@ final class StakedWrites<Operation>: Stakes {
 
     private var hasRoom: Bool { seriesCount - seriesOfBlackouts - earlySeries < Self.most }
 
+    /// Whether at least half of the further series are left.
+    var hasSpareSeries: Bool { 2 * seriesOfBlackouts < Self.mostOfBlackouts }
+
     private func nextSeries() -> [Stake] {
         seriesCount += 1
         return series(seriesCount - 1)
     }
 
-    /// A fault may cost replicas their recent writes. So a user's store also gets an old one of each kind.
-    func placeAtStart(at now: UInt64) {
-        guard probes != nil, plan.isFromFile, spreadTime == nil else { return }
-        let spread = ConvergenceTimes.spreadNanoseconds + Self.tickNanoseconds
-        spreadTime = now + spread
-        prepareChanges()
-        for chain in chainsOfOtherKinds() {
-            write(chain[...], pausing: true) { [self] in
-                spreadTime = min(MonotonicClock.now(), now + .seconds(1)) + spread
-            }
-        }
-    }
-
-    /// A repair may copy only the keys that a replica lacks. So each node gets keys to change during the next fault.
-    private func prepareChanges() {
-        guard let probes, plan.isFromFile, hasRoom else { return }
-        let kinds = series(seriesCount).enumerated().filter { $1.precursor == 0 }.map(\.offset)
-        for client in 0..<probes.count {
-            for kind in kinds {
-                let own = seriesOfBatch()
-                guard own.indices.contains(kind), !isSettled else { return }
-                placed.append(own[0])
-                send(own[0].write, client) { [self] in if $0 { changes.append((own[kind], client)) } }
-            }
-        }
-    }
-
-    private func makeChanges() {
-        for change in changes { write([change.stake], by: change.client) {} }
-        changes = []
-        prepareChanges()
-    }
-
     func place(before fault: Int, at now: UInt64) {
-        isThreatened = true
+        replicas.isThreatened = true
         // A later write of the series would hide the loss of an earlier one.
         due = []
         later = []
@@ -135,7 +93,7 @@ final class StakedWrites<Operation>: Stakes {
         let chains = [[next]] + (stakesEachKind ? chainsOfOtherKinds() : [])
         var open = chains.count
         for chain in chains {
-            write(chain[...]) { [self] in
+            write(chain[...]) { [self] _ in
                 open -= 1
                 if open == 0, latest == now { deadline = 0 }
             }
@@ -145,7 +103,7 @@ final class StakedWrites<Operation>: Stakes {
     /// For each kind but the first, a write with a key of its own, after the one that gives that key its state.
     ///
     /// A kind that takes the place of the second is also followed by it, as a delete is by a put.
-    private func chainsOfOtherKinds() -> [[Stake]] {
+    func chainsOfOtherKinds() -> [[Stake]] {
         let orders = series(seriesCount).enumerated().dropFirst().flatMap { kind, write -> [[Int]] in
             guard let precursor = write.precursor else { return [[kind]] }
             return [[precursor, kind]] + (precursor == 0 && kind > 1 ? [[0, kind, 1]] : [])
@@ -156,18 +114,20 @@ final class StakedWrites<Operation>: Stakes {
         }
     }
 
-    /// Sends each write when the one before has been answered.
-    private func write(
-        _ chain: ArraySlice<Stake>, by client: Int? = nil, pausing: Bool = false, then done: @escaping () -> Void
+    /// Sends each write when the one before has been answered. `done` learns whether all were.
+    ///
+    /// - Parameter pause: the time after each; only a store with ``probes`` can have one.
+    func write(
+        _ chain: ArraySlice<Stake>, by client: Int? = nil, pause: UInt64 = 0, then done: @escaping (Bool) -> Void
     ) {
-        guard !isSettled, let next = chain.first else { return done() }
+        guard !isSettled, let next = chain.first else { return done(!isSettled) }
         placed.append(next)
         let client = client ?? placed.count - 1
         send(next.write, client) { [self] isAnswered in
-            guard isAnswered else { return done() }
-            let goOn = { [self] in write(chain.dropFirst(), by: client, pausing: pausing, then: done) }
-            guard pausing, let probes else { return goOn() }
-            probes.setAlarm(MonotonicClock.now() + Self.tickNanoseconds) { _ in goOn() }
+            guard isAnswered else { return done(false) }
+            let goOn = { [self] in write(chain.dropFirst(), by: client, pause: pause, then: done) }
+            guard pause > 0, let probes else { return goOn() }
+            probes.setAlarm(MonotonicClock.now() + pause) { _ in goOn() }
         }
     }
 
@@ -213,7 +173,7 @@ final class StakedWrites<Operation>: Stakes {
         return 0
     }
 
-    private func seriesOfBatch() -> [Stake] {
+    func seriesOfBatch() -> [Stake] {
         guard seriesOfBlackouts < Self.mostOfBlackouts else { return [] }
         seriesOfBlackouts += 1
         return nextSeries()
@@ -280,29 +240,11 @@ final class StakedWrites<Operation>: Stakes {
         }
     }
 
-    func isPlacing(at now: UInt64) -> Bool { now < max(deadline, spreadTime ?? 0) }
+    func isPlacing(at now: UInt64) -> Bool { now < max(deadline, replicas.spreadTime ?? 0) }
 
     func noteRestart() {}
 
     func noteCommand(at now: UInt64) {}
-
-    func noteStrike(at now: UInt64) {
-        guard let probes, isThreatened else { return }
-        isThreatened = false
-        probes.setAlarm(now + Self.strikeNanoseconds) { [self] _ in
-            write(count: probes.count)
-            makeChanges()
-        }
-    }
-
-    /// Neighbouring clients send these writes, and use neighbouring nodes.
-    private func write(count: Int) {
-        for _ in 0..<count {
-            guard !isSettled, hasRoom, let next = nextSeries().first else { return }
-            placed.append(next)
-            send(next.write, placed.count - 1) { _ in }
-        }
-    }
 
     func settle(at now: UInt64, then done: @escaping () -> Void) {
         isSettled = true

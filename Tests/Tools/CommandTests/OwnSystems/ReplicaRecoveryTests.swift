@@ -10,17 +10,21 @@ struct ReplicaRecoveryTests {
 
     private static let crash = "--think 50ms --fault '1s kill 0' --fault '2s restart 0'"
     private static let blackout = "--think 50ms --fault '500ms kill all for 200ms'"
+    private static let twoBlackouts = blackout + " --fault '6s kill all for 200ms' --duration 8s"
+    private static let lateCommand = "--think 50ms --fault '2s run: sleep .4; kill -9 $(cat pid2)'"
     private static let cut = "--think 50ms --fault '1s partition 2|rest' --fault '3s heal'"
     private static let replicaCrash = "--rate 200 --duration 2s --fault '500ms kill 1' --fault '1s restart 1'"
     private static let slowCrash = "--rate 10 --fault '1s kill 0' --fault '2s restart 0'"
 
     private func run(flaw: String, _ flags: String) async throws -> RealRun {
+        let server = "FLAW=\(flaw) python3 '\(Self.script.path)'"
+        let supervised = "while true; do \(server) & echo $! >pid$ID; wait; sleep 1; done"
         let text = """
             service: key-value
             promise: eventual
             nodes: 3
             start-timeout: 15s
-            start: FLAW=\(flaw) python3 '\(Self.script.path)'
+            start: \(flags == Self.lateCommand ? supervised : server)
             client:
               http:
                 get: {method: GET, path: /$KEY, missing: 404}
@@ -31,7 +35,9 @@ struct ReplicaRecoveryTests {
         return try await OwnSystem.run(text, "--warm-up 0s \(flags)")
     }
 
-    @Test("replicas that catch up are correct", arguments: Tier.sample(1, of: [crash, cut, slowCrash, blackout]))
+    @Test(
+        "replicas that catch up are correct",
+        arguments: Tier.sample(1, of: [crash, cut, slowCrash, blackout, twoBlackouts, lateCommand]))
     func honest(flags: String) async throws {
         let run = try await run(flaw: "none", flags)
         #expect(run.records.first?.verdict.isCorrect == true, "\(run.result.testDescription)")
@@ -46,6 +52,9 @@ struct ReplicaRecoveryTests {
                 ("no-deletes", blackout, "lacked an acknowledged write"),
                 ("new-keys-only", crash, "the nodes disagreed"),
                 ("no-tombstones", crash, "the nodes disagreed"),
+                ("restamping", crash, "lacked an acknowledged write"),
+                ("one-log", twoBlackouts, "lacked an acknowledged write"),
+                ("no-repair", lateCommand, "the nodes disagreed"),
                 ("no-repair", crash, "the nodes disagreed"),
                 ("read-only", crash, "node 0 served writes before the faults, and none after them"),
                 ("no-rejoin", crash, "node 0 served reads before the faults, and none after them"),

@@ -12,6 +12,8 @@ $FLAW is one of these:
     no-overwrites  a restarted replica refuses the writes of keys that it has
     read-only-keys after a restart, all replicas refuse the writes of half of the keys
     read-only-key  the same for one key
+    restamping     recovery takes its values for the newest
+    one-log        a restarted replica logs nothing
     no-deletes     recovery skips the deletes in the log
 """
 
@@ -35,6 +37,8 @@ log = LOG.open("a+", buffering=1)
 log.seek(0)
 rows = [json.loads(line) for line in log if line.endswith("\n")]
 values = {key: version for key, version in rows if version[1] or FLAW != "no-deletes"}
+if FLAW == "restamping":
+    values = {key: [time.monotonic_ns(), value] for key, (_, value) in values.items()}
 unsent = {peer: dict(values) for peer in os.environ["OTHER_PEERS"].split(",") if peer}
 overwritten = set()
 guard = threading.Lock()
@@ -45,7 +49,8 @@ def merge(key, version):
         if key in values:
             overwritten.add(key)
         values[key] = version
-        log.write(json.dumps([key, version]) + "\n")
+        if FLAW != "one-log" or not is_restarted:
+            log.write(json.dumps([key, version]) + "\n")
 
 
 def is_sent_again(key):
