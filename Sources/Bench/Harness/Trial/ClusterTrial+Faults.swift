@@ -14,6 +14,7 @@ extension ClusterTrial {
         let commands = CommandWatch(windowStart: start) { [load] in load.status().serverErrors }
         target.commandWatch = commands
         if let quietUsers {
+            quietUsers.commandWatch = commands
             target.stake = quietUsers.hold
             target.afterStrikes = { [drill = target.drill] in quietUsers.releaseIfDue(beside: drill) }
         }

@@ -1,3 +1,4 @@
+import Measurement
 import Records
 
 /// Notes when the user's commands run, and which errors the clients have got before and after each.
@@ -9,6 +10,8 @@ final class CommandWatch {
     private var latest: [ServerErrorRecord] = []
     /// Whether the latest fault was a command.
     private var isOpen = false
+    /// When that command was last seen to run.
+    private var busyTime: UInt64 = 0
 
     init(windowStart: UInt64, errors: @escaping () -> [ServerErrorRecord]) {
         self.windowStart = windowStart
@@ -19,6 +22,7 @@ final class CommandWatch {
         guard isOpen || isCommand else { return }
         latest = errors()
         if isOpen { commands[commands.count - 1].laterErrors = latest }
+        if isLooking(at: MonotonicClock.now()) { commands[commands.count - 1].promptErrors = latest }
         isOpen = false
     }
 
@@ -27,6 +31,23 @@ final class CommandWatch {
         command.earlierErrors = latest
         commands.append(command)
         isOpen = true
+        busyTime = time
+    }
+
+    /// When ``look(isBusy:)`` should be called next; `.max` if there is no need.
+    var nextLook: UInt64 {
+        let now = MonotonicClock.now()
+        return isLooking(at: now) ? now + .milliseconds(50) : .max
+    }
+
+    private func isLooking(at now: UInt64) -> Bool { isOpen && now <= busyTime + CommandObservation.graceNanoseconds }
+
+    /// Notes the errors so far, if the latest command runs or has only just ended.
+    func look(isBusy: Bool) {
+        let now = MonotonicClock.now()
+        if isBusy { busyTime = now }
+        guard isLooking(at: now) else { return }
+        commands[commands.count - 1].promptErrors = errors()
     }
 
     /// - Parameter ends: when each command has ended, by its position.

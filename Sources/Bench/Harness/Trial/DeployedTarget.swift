@@ -30,7 +30,8 @@ struct DeployedTarget: FaultTarget {
                 guard let holder = pauseHolder() else { break }
                 schedule.advance(self, holder: (holder.client, holder.time))
             } else {
-                guard !waitForEnd(schedule.nextTime(after: now)) else { break }
+                guard !waitForEnd(min(schedule.nextTime(after: now), commandWatch?.nextLook ?? .max)) else { break }
+                commandWatch?.look(isBusy: drill.isBusy)
                 schedule.advance(self)
             }
             afterStrikes()

@@ -45,22 +45,29 @@ final class QuietProbe {
         // With several nodes, another command than in the window may strike the leader.
         if nodes == 1 { pause(until: min(end, MonotonicClock.now() + outage.delayNanoseconds)) }
         let longest = max(Self.leastPause, min(Self.longestPause, outage.nanoseconds / 5))
-        let attempt = min(Self.longestAttempt, outage.nanoseconds / 4)
+        let attempt = min(Self.longestAttempt, outage.nanoseconds / 6)
         var gap = Self.leastPause
         while isWaiting(), !isOver(end) {
             pause(until: min(end, MonotonicClock.now() + gap))
             gap = min(2 * gap, longest)
             // Neighbouring clients use neighbouring nodes, of which one may be down without an outage.
-            let isUnserved = (0..<min(2, nodes)).allSatisfy { _ in !isNextServed(within: attempt, until: end) }
+            let isUnserved = (0..<min(2, nodes)).allSatisfy { _ in
+                // A first attempt also fails if the server has closed the client's idle connection.
+                !isNextServed(within: attempt, until: end) && !isServedAgain(within: attempt, until: end)
+            }
             if isUnserved { return !isOver(end) }
         }
         return false
     }
 
     private func isNextServed(within nanoseconds: UInt64, until end: UInt64) -> Bool {
+        nextClient += 1
+        return isServedAgain(within: nanoseconds, until: end)
+    }
+
+    private func isServedAgain(within nanoseconds: UInt64, until end: UInt64) -> Bool {
         let now = MonotonicClock.now()
         guard now < end else { return false }
-        nextClient += 1
         return isServed(by: nextClient, within: min(nanoseconds, end - now))
     }
 

@@ -14,6 +14,7 @@ final class QuietUsers {
     private static let grantNanoseconds = (last: UInt64.milliseconds(250), first: UInt64.seconds(5))
 
     let probe: QuietProbe
+    var commandWatch: CommandWatch?
     private let quiet: QuietRepeat
     /// The time from the last fault to the end of the trial's own window.
     private let tailNanoseconds: UInt64
@@ -117,6 +118,7 @@ final class QuietUsers {
         let least = interruption.patience(nanoseconds: max(nanoseconds, expected ?? 0))
         let isWaiting = { [self] in
             warnOfFailure(in: drill)
+            commandWatch?.look(isBusy: drill.isBusy)
             return drill.isBusy || !least.isOver
         }
         if let outage = awaitedOutage, probe.finds(outage, while: isWaiting, until: end) { awaitedOutage = nil }

@@ -6,22 +6,26 @@ package struct CommandObservation: Sendable {
     package var earlierErrors: [ServerErrorRecord] = []
     /// The same before the next fault, or at the window's end.
     package var laterErrors: [ServerErrorRecord] = []
+    /// The same just after its end.
+    package var promptErrors: [ServerErrorRecord] = []
 
     package init(span: Range<UInt64>) { self.span = span }
 
-    /// The errors that their servers first gave after its start.
-    var newErrors: [ServerErrorRecord] {
-        laterErrors.filter { error in !earlierErrors.contains { $0.server == error.server && $0.text == error.text } }
+    /// The time after its end in which it may take effect.
+    package static let graceNanoseconds = UInt64.milliseconds(500)
+
+    /// Those of some errors that their servers first gave after its start.
+    func new(among errors: [ServerErrorRecord]) -> [ServerErrorRecord] {
+        errors.filter { error in !earlierErrors.contains { $0.server == error.server && $0.text == error.text } }
     }
 }
 
 /// Decides whether the user's commands have struck.
 ///
-/// Healthy servers also stall, give a stray error, or close an idle connection. So these count only if they make a clear
-/// outage, which begins while a command runs or just after.
+/// Healthy servers also stall, give a stray error, or close an idle connection. So an outage or lost connections count
+/// only if they are unusual, and begin while a command runs or just after.
 struct CommandEvidence {
     private static let leastOutageNanoseconds = UInt64.milliseconds(200)
-    private static let graceNanoseconds = UInt64.milliseconds(500)
 
     private let record: TrialRecord
     private let commands: [CommandObservation]
@@ -33,16 +37,24 @@ struct CommandEvidence {
         start = commands.first?.span.lowerBound ?? 0
     }
 
-    var hasStruck: Bool { hasLostServer || hasNewLeader || hasWholeOutage || hasPartialOutage }
+    var hasStruck: Bool { hasStruckIdleClients || hasWholeOutage || hasPartialOutage }
 
-    /// The wait of clients that are held back looks like an outage, so only their lost connections count.
-    var hasStruckIdleClients: Bool { hasLostServer || hasNewLeader || commands.contains { !$0.newErrors.isEmpty } }
+    /// The wait of clients that are held back looks like an outage, so that doesn't count for them.
+    var hasStruckIdleClients: Bool { hasLostServer || hasNewLeader || hasLostConnections }
+
+    /// The clients of a member that dies may all turn to other members, and never be refused.
+    private var hasLostConnections: Bool {
+        let errors = commands.flatMap { $0.new(among: $0.promptErrors) }
+        let least: UInt64 = record.plan.clients >= 2 * record.plan.nodes ? 2 : 1
+        return errors.contains { $0.text.lowercased().contains("connection") && $0.count >= least }
+    }
 
     private var hasLostServer: Bool {
         if record.disruptions?.losses != nil || record.incidents?.contains(where: { $0.end != nil }) == true {
             return true
         }
-        return commands.flatMap(\.newErrors).contains { $0.text.lowercased().contains("connection refused") }
+        let errors = commands.flatMap { $0.new(among: $0.laterErrors) }
+        return errors.contains { $0.text.lowercased().contains("connection refused") }
     }
 
     private var hasNewLeader: Bool { record.disruptions?.leaders.contains { $0.afterNanoseconds >= start } == true }
@@ -56,6 +68,8 @@ struct CommandEvidence {
 
     /// Clients of a server that is cut off wait again and again, so only earlier waits are the measure.
     private var hasPartialOutage: Bool {
+        // Locks and transactions wait for each other, as in a deadlock.
+        guard ![.locks, .commit].contains(record.plan.family) else { return false }
         let earlier = (record.disruptions?.partialOutages ?? []).filter(isEarlier)
         let hadErrors = commands.first?.earlierErrors.isEmpty == false
         return record.partialOutages.contains {
@@ -70,15 +84,17 @@ struct CommandEvidence {
 
     private func isEarlier(_ outage: OutageRecord) -> Bool { outage.fromNanoseconds < start && !followsCommand(outage) }
 
-    private func followsCommand(_ outage: OutageRecord) -> Bool {
+    func followsCommand(_ outage: OutageRecord) -> Bool {
         // An outage begins with an operation that was under way, or with the next one of a slow load.
         let lead = max(OutageRecord.noteworthyNanoseconds, record.usualOutageNanoseconds)
         let gap = record.windowNanoseconds / max(1, record.allOperations.completed + record.allOperations.errorCount)
-        let grace = Self.graceNanoseconds + 2 * gap
+        let grace = CommandObservation.graceNanoseconds + 2 * gap
         let from = outage.fromNanoseconds
-        return commands.contains {
-            outage.toNanoseconds > $0.span.lowerBound && from + lead >= $0.span.lowerBound
-                && from - min(from, grace) <= $0.span.upperBound
+        let others = record.faults.filter { $0.form?.isEnding == false }.map(\.afterNanoseconds)
+        return commands.map(\.span).contains { span in
+            guard outage.toNanoseconds > span.lowerBound, from + lead >= span.lowerBound else { return false }
+            let hasOtherCause = others.contains { (span.lowerBound...from + lead).contains($0) }
+            return from - min(from, grace) <= span.upperBound && !hasOtherCause
         }
     }
 }

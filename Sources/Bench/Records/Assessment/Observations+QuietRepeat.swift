@@ -59,10 +59,11 @@ extension Observations {
     /// The longest one in a window whose faults are all commands; nil if a busy machine could explain each.
     package var commandOutage: CommandOutage? {
         guard measured.plan.hasOnlyCommands else { return nil }
+        let evidence = CommandEvidence(draft, load?.commands ?? [])
         let outages = measured.availability.flatMap { $0.outages ?? [] }.compactMap { outage -> CommandOutage? in
-            guard outage.kind == nil, outage.nanoseconds >= (outage.hasFailures ? 200_000_000 : 1_000_000_000) else {
-                return nil
-            }
+            let isLong = outage.nanoseconds >= (outage.hasFailures ? 200_000_000 : 1_000_000_000)
+            let isPrompt = outage.nanoseconds >= 200_000_000 && evidence.followsCommand(outage)
+            guard outage.kind == nil, isLong || (isPrompt && measured.plan.needsSignOfCommands) else { return nil }
             // It begins with an operation that was under way.
             let latest = outage.fromNanoseconds + OutageRecord.noteworthyNanoseconds
             guard let start = faults.map(\.afterNanoseconds).last(where: { $0 <= latest }) else { return nil }

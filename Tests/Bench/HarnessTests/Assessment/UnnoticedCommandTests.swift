@@ -17,7 +17,7 @@ struct UnnoticedCommandTests {
     private func isMissed(_ seen: Observations) -> Bool { seen.assessed.validity.has(.faultMissed) }
 
     private func error(_ text: String, at server: String) -> ServerErrorRecord {
-        ServerErrorRecord(server: server, text: text, count: 1)
+        ServerErrorRecord(server: server, text: text, count: 5)
     }
 
     @Test("commands that no client notices have no pass, unless the user vouches for their exit codes")
@@ -47,11 +47,11 @@ struct UnnoticedCommandTests {
 
     @Test("nor does the outage of another fault")
     func otherFault() throws {
-        #expect(isMissed(try drill(failing: [2_000..<2_500], beside: ["2s kill 0", "2500ms restart 0"])))
+        #expect(isMissed(try drill(failing: [1_400..<2_500], beside: ["1400ms kill 0", "2500ms restart 0"])))
     }
 
     @Test(
-        "a server that begins to refuse connections counts, and one that closes them doesn't",
+        "a server that begins to refuse connections counts, and one that closes them later doesn't",
         arguments: [
             ("(Connection refused)", "b", false), ("(Connection refused)", "a", true), ("(it ended)", "b", true),
         ])
@@ -62,6 +62,24 @@ struct UnnoticedCommandTests {
         #expect(isMissed(seen) == missed)
     }
 
+    @Test("connections that are lost at once count, unless some were lost before", arguments: [false, true])
+    func lostConnections(isUsual: Bool) throws {
+        var seen = try drill()
+        let losses = [error("(the connection ended)", at: "a")]
+        seen.load?.commands[0].earlierErrors = isUsual ? losses : []
+        seen.load?.commands[0].promptErrors = losses
+        #expect(isMissed(seen) == isUsual)
+    }
+
+    @Test("a long wait of some clients counts, except where they wait for each other", arguments: [false, true])
+    func someClients(mayDeadlock: Bool) throws {
+        var seen = try drill()
+        seen.measured.plan.family = mayDeadlock ? .commit : .consensus
+        let wait = OutageRecord(.seconds(1)..<(.seconds(2)))
+        seen.measured.disruptions = DisruptionRecord(outages: [], partialOutages: [wait], leaders: [], inDoubt: 0)
+        #expect(isMissed(seen) == mayDeadlock)
+    }
+
     @Test("a new leader counts only after the command", arguments: [500, 1_500] as [UInt64])
     func leader(at milliseconds: UInt64) throws {
         var seen = try drill()
@@ -70,12 +88,14 @@ struct UnnoticedCommandTests {
         #expect(seen.passes == (milliseconds > 1_000))
     }
 
-    @Test("without a long outage, a repeat must cost its clients a connection", arguments: [false, true])
+    @Test("without a long outage, a repeat must cost its clients a connection at once", arguments: [false, true])
     func repetition(hasStruck: Bool) throws {
         var seen = try drill()
         var repeated = try drill(failing: [1_000..<2_000])
         repeated.measured.plan.isQuietRepeat = true
-        repeated.load?.commands[0].laterErrors = hasStruck ? [error("(the connection ended)", at: "a")] : []
+        let loss = error("(the connection ended)", at: "a")
+        repeated.load?.commands[0].laterErrors = [loss]
+        repeated.load?.commands[0].promptErrors = hasStruck ? [loss] : []
         seen.add(quietRepeat: repeated, disturbance: nil)
         #expect((seen.quietRepeat?.gap == nil) == hasStruck)
     }
