@@ -14,10 +14,14 @@ struct ReplicaStakes<Operation> {
         case early
         /// When a kill is certainly complete, so that it can't have cost the write.
         case late
+        /// The same in the last fault. No crash follows that, and its keys have spread before the first one.
+        case last
     }
 
     /// Whether the next strike is that of a fault which may make servers lose state.
     var isThreatened = false
+    /// Whether no later fault may.
+    var isLastThreat = false
     /// When the writes from the load's start have had time to reach all replicas; nil without such writes.
     var spreadTime: UInt64?
     var changes: [Moment: [Change]] = [:]
@@ -60,7 +64,9 @@ extension StakedWrites {
             writeThroughEachNode()
             makeChanges(of: .early)
         }
-        probes.setAlarm(now + Self.strikeNanoseconds + FaultTimes.killNanoseconds) { [self] _ in makeChanges(of: .late)
+        probes.setAlarm(now + Self.strikeNanoseconds + FaultTimes.killNanoseconds) { [self] _ in
+            makeChanges(of: .late)
+            if replicas.isLastThreat { makeChanges(of: .last) }
         }
     }
 

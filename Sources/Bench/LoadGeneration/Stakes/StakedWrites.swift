@@ -77,6 +77,7 @@ final class StakedWrites<Operation>: Stakes {
 
     func place(before fault: Int, at now: UInt64) {
         replicas.isThreatened = true
+        replicas.isLastThreat = !plan.faults.dropFirst(fault + 1).contains(where: \.threatensState)
         // A later write of the series would hide the loss of an earlier one.
         due = []
         later = []

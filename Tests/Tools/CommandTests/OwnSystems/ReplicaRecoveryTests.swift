@@ -53,6 +53,7 @@ struct ReplicaRecoveryTests {
                 ("new-keys-only", crash, "the nodes disagreed"),
                 ("no-tombstones", crash, "the nodes disagreed"),
                 ("restamping", crash, "lacked an acknowledged write"),
+                ("restamping", "--think 50ms --duration 7s --fault 'every 2s kill 0 for 1s'", "lacked an acknowledged"),
                 ("one-log", twoBlackouts, "lacked an acknowledged write"),
                 ("no-repair", lateCommand, "the nodes disagreed"),
                 ("no-repair", crash, "the nodes disagreed"),
