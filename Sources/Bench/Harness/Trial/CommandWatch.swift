@@ -45,7 +45,7 @@ final class CommandWatch {
     /// Notes the errors so far, if the latest command runs or has only just ended.
     func look(isBusy: Bool) {
         let now = MonotonicClock.now()
-        if isBusy { busyTime = now }
+        if isBusy, isLooking(at: now) { busyTime = now }
         guard isLooking(at: now) else { return }
         commands[commands.count - 1].promptErrors = errors()
     }

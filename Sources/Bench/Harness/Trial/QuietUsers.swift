@@ -118,7 +118,8 @@ final class QuietUsers {
         let least = interruption.patience(nanoseconds: max(nanoseconds, expected ?? 0))
         let isWaiting = { [self] in
             warnOfFailure(in: drill)
-            commandWatch?.look(isBusy: drill.isBusy)
+            // While a long command runs, a server may close the connections for being idle.
+            commandWatch?.look(isBusy: false)
             return drill.isBusy || !least.isOver
         }
         if let outage = awaitedOutage, probe.finds(outage, while: isWaiting, until: end) { awaitedOutage = nil }

@@ -37,16 +37,19 @@ struct CommandEvidence {
         start = commands.first?.span.lowerBound ?? 0
     }
 
-    var hasStruck: Bool { hasStruckIdleClients || hasWholeOutage || hasPartialOutage }
+    var hasStruck: Bool { hasLostServer || hasNewLeader || hasLeftMember || hasWholeOutage || hasPartialOutage }
 
     /// The wait of clients that are held back looks like an outage, so that doesn't count for them.
-    var hasStruckIdleClients: Bool { hasLostServer || hasNewLeader || hasLostConnections }
+    var hasStruckIdleClients: Bool { hasLostServer || hasNewLeader || !disconnectedServers.isEmpty }
 
-    /// The clients of a member that dies may all turn to other members, and never be refused.
-    private var hasLostConnections: Bool {
+    /// The clients of a member that dies may all turn to other members, and never be refused. If all servers end their
+    /// connections, those may only have reached a limit of age.
+    private var hasLeftMember: Bool { (1..<max(1, record.plan.nodes)).contains(disconnectedServers.count) }
+
+    private var disconnectedServers: Set<String> {
         let errors = commands.flatMap { $0.new(among: $0.promptErrors) }
         let least: UInt64 = record.plan.clients >= 2 * record.plan.nodes ? 2 : 1
-        return errors.contains { $0.text.lowercased().contains("connection") && $0.count >= least }
+        return Set(errors.filter { $0.text.lowercased().contains("connection") && $0.count >= least }.map(\.server))
     }
 
     private var hasLostServer: Bool {

@@ -62,13 +62,18 @@ struct UnnoticedCommandTests {
         #expect(isMissed(seen) == missed)
     }
 
-    @Test("connections that are lost at once count, unless some were lost before", arguments: [false, true])
+    @Test(
+        "connections that one of several servers ends at once count, unless it has ended some before",
+        arguments: [false, true])
     func lostConnections(isUsual: Bool) throws {
         var seen = try drill()
+        seen.measured.plan.nodes = 3
         let losses = [error("(the connection ended)", at: "a")]
         seen.load?.commands[0].earlierErrors = isUsual ? losses : []
         seen.load?.commands[0].promptErrors = losses
         #expect(isMissed(seen) == isUsual)
+        seen.measured.plan.nodes = 1
+        #expect(isMissed(seen))
     }
 
     @Test("a long wait of some clients counts, except where they wait for each other", arguments: [false, true])
