@@ -16,4 +16,15 @@ struct NodeChoiceTests {
         }
         #expect(nodes == [1, hasDeputy ? 1 : 0])
     }
+
+    @Test("after a command, they return once that node answers a read again", arguments: [0, 1])
+    func afterCommand(answering: Int) throws {
+        let node = try Control(names: ["none"]) { false }.ask(0) { (seat, call: Call<Int?>) in
+            let choice = NodeChoice(seat, home: 0, of: 3, returnsHome: true, infersRecovery: true)
+            for isRead in [true, false] { choice.leave(0, forRead: isRead, wasSilent: false) }
+            choice.noteReply(of: answering, toRead: true)
+            call.answer(choice.node(forRead: false))
+        }
+        #expect(node == answering)
+    }
 }

@@ -130,7 +130,7 @@ final class DescribedServers: ServerGroup {
         let choice = NodeChoice(
             seat, home: home % endpoints.count, of: endpoints.count,
             isPinned: pinsClients || (system.hasAdapters && request.plan.strikesClients),
-            returnsHome: !request.plan.faults.isEmpty
+            returnsHome: !request.plan.faults.isEmpty, infersRecovery: request.plan.hasCommands
         ) { [unowned self] in
             recallTime.load(ordering: .relaxed)
         } recoveryTime: { [unowned self] in

@@ -110,7 +110,7 @@ final class HTTPCarrier: Carrier {
             }
             carrier.latestNode = connection.server
             work.destination = .node(connection.server)
-            carrier.choice.noteReply(toRead: request.isRead)
+            carrier.choice.noteReply(of: connection.server, toRead: request.isRead)
             then(reply)
         }
 

@@ -27,16 +27,23 @@ final class NodeChoice {
     /// The latest recovery that writes have followed, when they try the first node next, and the pause after that.
     private var writeReturn = (recovery: UInt64(0), time: UInt64.max, pause: UInt64(0))
     private var hasDeputy = false
+    private let infersRecovery: Bool
+    /// Whether the first node has failed its latest read, and when it last answered one after such a failure.
+    private var isHomeDown = false
+    private var seenRecovery: UInt64 = 0
 
     /// - Parameters:
     ///   - isPinned: whether the promise holds only for a client that stays with one node.
     ///   - returnsHome: whether reads try the first node again, which may have been restarted without its data.
+    ///   - infersRecovery: whether a fault may end without notice, as a user's command does.
     ///   - recallTime: gives a time at which such reads are sent back early; 0 without one.
     ///   - recoveryTime: gives the time at which the latest fault of the first node has ended; 0 without one.
     init(
         _ seat: Seat, home: Int, of count: Int, isPinned: Bool = false, returnsHome: Bool = false,
+        infersRecovery: Bool = false,
         recallTime: @escaping () -> UInt64 = { 0 }, recoveryTime: @escaping () -> UInt64 = { 0 }
     ) {
+        self.infersRecovery = infersRecovery
         self.recoveryTime = recoveryTime
         self.recallTime = recallTime
         (self.seat, self.count, self.home, self.isPinned, self.returnsHome) = (seat, count, home, isPinned, returnsHome)
@@ -61,7 +68,8 @@ final class NodeChoice {
     /// A node that is back must take writes, or no judge would see what it does with them. One that only follows refuses
     /// them for good, so the tries become rare.
     private func sendWritesHomeIfDue() {
-        if case let recovery = recoveryTime(), recovery > writeReturn.recovery {
+        let recovery = max(recoveryTime(), infersRecovery ? max(seenRecovery, recallTime()) : 0)
+        if recovery > writeReturn.recovery {
             writeReturn = (recovery, 0, .milliseconds(100))
         }
         guard MonotonicClock.now() >= writeReturn.time else { return }
@@ -69,7 +77,12 @@ final class NodeChoice {
         writeReturn.time = .max
     }
 
-    func noteReply(toRead isRead: Bool) { hasWritten = hasWritten || !isRead }
+    func noteReply(of node: Int, toRead isRead: Bool) {
+        hasWritten = hasWritten || !isRead
+        guard isHomeDown, isRead, node == home else { return }
+        isHomeDown = false
+        seenRecovery = MonotonicClock.now()
+    }
 
     /// Begins with another node for writes than for reads.
     func write(to node: Int) {
@@ -84,6 +97,7 @@ final class NodeChoice {
 
     /// Moves on after a failure, unless another request has done so.
     func leave(_ node: Int, forRead isRead: Bool, wasSilent: Bool) {
+        if isRead, node == home { isHomeDown = true }
         if isPinned, !isRead, node == writer, writer != reader {
             writer = reader
             return

@@ -182,7 +182,7 @@ final class MessageCarrier: Connection, Carrier {
             let sender = Actor(message.source)?.member ?? (isNumeric ? -1 : request.node)
             request.work.destination = sender >= 0 ? .node(sender % servers.endpoints.count) : .unknown
             if request.work.destination != .node(request.node) { noteFollower(of: request) }
-            choice.noteReply(toRead: request.isRead)
+            choice.noteReply(of: request.node, toRead: request.isRead)
             request.then(reply)
         }
     }
