@@ -91,7 +91,7 @@ final class QuietUsers {
         let end = MonotonicClock.now() + (gap ?? Drill.patience)
         // A command may take effect long after it has returned.
         let least = next == nil ? tailNanoseconds : (gap ?? 0) / 2
-        wait(for: drill, atLeast: struck.command == nil ? 0 : least, until: end)
+        wait(for: drill, afterCommand: struck.command != nil, atLeast: struck.command == nil ? 0 : least, until: end)
         if drill.isBusy {
             // The next fault mustn't come late, since it may end an outage. So the users wait through it.
             guard gap == nil else { return }
@@ -113,8 +113,9 @@ final class QuietUsers {
         areHeld = false
     }
 
-    private func wait(for drill: Drill, atLeast nanoseconds: UInt64, until end: UInt64) {
-        let expected = awaitedOutage.map { $0.delayNanoseconds + min($0.nanoseconds, Self.rejoiningNanoseconds) }
+    private func wait(for drill: Drill, afterCommand: Bool, atLeast nanoseconds: UInt64, until end: UInt64) {
+        let awaited = afterCommand ? awaitedOutage : nil
+        let expected = awaited.map { $0.delayNanoseconds + min($0.nanoseconds, Self.rejoiningNanoseconds) }
         let least = interruption.patience(nanoseconds: max(nanoseconds, expected ?? 0))
         let isWaiting = { [self] in
             warnOfFailure(in: drill)
@@ -122,7 +123,7 @@ final class QuietUsers {
             commandWatch?.look(isBusy: false)
             return drill.isBusy || !least.isOver
         }
-        if let outage = awaitedOutage, probe.finds(outage, while: isWaiting, until: end) { awaitedOutage = nil }
+        if let awaited, probe.finds(awaited, while: isWaiting, until: end) { awaitedOutage = nil }
         while isWaiting(), MonotonicClock.now() < end, !interruption.isRequested { Pause.milliseconds(10) }
     }
 

@@ -60,7 +60,16 @@ struct CommandEvidence {
         return errors.contains { $0.text.lowercased().contains("connection refused") }
     }
 
-    private var hasNewLeader: Bool { record.disruptions?.leaders.contains { $0.afterNanoseconds >= start } == true }
+    private var hasNewLeader: Bool {
+        record.disruptions?.leaders.contains { command(before: $0.afterNanoseconds) != nil } == true
+    }
+
+    /// When the latest fault before a time began; nil unless it is a command.
+    func command(before time: UInt64) -> UInt64? {
+        let earlier = record.faults.filter { $0.afterNanoseconds <= time && $0.form?.isEnding != true }
+        guard let latest = earlier.last, TimedFault.command(in: latest.fault) != nil else { return nil }
+        return latest.afterNanoseconds
+    }
 
     /// One that follows a command must stand out from all that follow none.
     private var hasWholeOutage: Bool {

@@ -41,7 +41,7 @@ extension Observations {
     /// A probe looks only for a long outage. A shorter one must at least cost the waiting clients their connections.
     private func lackOfSign(in repetition: Observations) -> String? {
         let plan = measured.plan
-        guard plan.hasOnlyCommands, plan.needsSignOfCommands, commandOutage == nil else { return nil }
+        guard plan.needsSignOfCommands, commandOutage == nil else { return nil }
         let evidence = CommandEvidence(Assessment.facts(in: repetition), repetition.load?.commands ?? [])
         guard !evidence.hasStruckIdleClients else { return nil }
         return "no client noticed the commands; if they check their own effect, add --drill-evidence exit-code"
@@ -56,9 +56,9 @@ package struct CommandOutage: Sendable, Equatable {
 }
 
 extension Observations {
-    /// The longest one in a window whose faults are all commands; nil if a busy machine could explain each.
+    /// The longest one in the window; nil if a busy machine could explain each.
     package var commandOutage: CommandOutage? {
-        guard measured.plan.hasOnlyCommands else { return nil }
+        guard measured.plan.hasCommands else { return nil }
         let evidence = CommandEvidence(draft, load?.commands ?? [])
         let outages = measured.availability.flatMap { $0.outages ?? [] }.compactMap { outage -> CommandOutage? in
             let isLong = outage.nanoseconds >= (outage.hasFailures ? 200_000_000 : 1_000_000_000)
@@ -66,7 +66,7 @@ extension Observations {
             guard outage.kind == nil, isLong || (isPrompt && measured.plan.needsSignOfCommands) else { return nil }
             // It begins with an operation that was under way.
             let latest = outage.fromNanoseconds + OutageRecord.noteworthyNanoseconds
-            guard let start = faults.map(\.afterNanoseconds).last(where: { $0 <= latest }) else { return nil }
+            guard let start = evidence.command(before: latest) else { return nil }
             let delay = outage.fromNanoseconds - min(outage.fromNanoseconds, start)
             return CommandOutage(delayNanoseconds: delay, nanoseconds: outage.nanoseconds)
         }

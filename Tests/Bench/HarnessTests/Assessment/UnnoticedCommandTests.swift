@@ -93,10 +93,26 @@ struct UnnoticedCommandTests {
         #expect(seen.passes == (milliseconds > 1_000))
     }
 
-    @Test("without a long outage, a repeat must cost its clients a connection at once", arguments: [false, true])
-    func repetition(hasStruck: Bool) throws {
-        var seen = try drill()
-        var repeated = try drill(failing: [1_000..<2_000])
+    @Test("nor does a leader that another fault has brought about")
+    func leaderOfOtherFault() throws {
+        var seen = try drill(beside: ["1400ms kill 0", "2500ms restart 0"])
+        let change = DisruptionRecord.LeaderChange(afterNanoseconds: .milliseconds(1_500), leader: "b")
+        seen.measured.disruptions = DisruptionRecord(outages: [], leaders: [change], inDoubt: 0)
+        #expect(isMissed(seen))
+    }
+
+    @Test("a repeat looks for a command's outage also beside other faults", arguments: [1_000, 2_000] as [UInt64])
+    func outageToRepeat(from start: UInt64) throws {
+        let seen = try drill(failing: [start..<start + 300], beside: ["2s kill 0", "2300ms restart 0"])
+        #expect((seen.commandOutage != nil) == (start == 1_000))
+    }
+
+    @Test(
+        "without a long outage, a repeat must cost its clients a connection at once", arguments: [false, true],
+        [[], ["2s pause 0", "2100ms resume 0"]])
+    func repetition(hasStruck: Bool, others: [String]) throws {
+        var seen = try drill(beside: others)
+        var repeated = try drill(failing: [1_000..<2_000], beside: others)
         repeated.measured.plan.isQuietRepeat = true
         let loss = error("(the connection ended)", at: "a")
         repeated.load?.commands[0].laterErrors = [loss]
