@@ -4,7 +4,9 @@ import Verification
 extension KeyValueJudge: ConvergingJudge {
     package var awaitsConvergence: Bool { promise == .eventual }
 
-    package func divergence(ofReadsSince start: UInt64, faults: FaultTimes, isReplicated: Bool) -> String? {
+    package func divergence(
+        ofReadsSince start: UInt64, faults: FaultTimes, receipts: [WriteReceipt], isReplicated: Bool
+    ) -> String? {
         let history = history
         var final: [UInt32: UInt64] = [:]
         var disputed: Set<UInt32> = []
@@ -19,12 +21,20 @@ extension KeyValueJudge: ConvergingJudge {
         for write in history where write.valueLeft != nil && write.valueLeft == final[write.key] {
             if write.latestEffect >= origins[write.key]?.latestEffect ?? 0 { origins[write.key] = write }
         }
-        let rule = Replacement(faults: faults, isReplicated: isReplicated)
-        var stale: Set<UInt32> = []
-        for write in history where write.outcome == .ok && write.valueLeft != nil && final[write.key] != nil {
-            if rule.mustReplace(origins[write.key], by: write) { stale.insert(write.key) }
+        let rules = ReplicaRules(faults: faults, receipts: receipts)
+        let lost = history.filter { write in
+            guard write.outcome == .ok, write.valueLeft != nil, final[write.key] != nil else { return false }
+            guard let origin = origins[write.key] else { return true }
+            return origin.latestEffect < write.invokedNanoseconds && (!isReplicated || rules.follows(write, origin))
         }
-        return stale.isEmpty ? nil : "\(stale.count) of \(final.count) keys lacked an acknowledged write"
+        let unexplained = lost.filter {
+            !isReplicated || !rules.crashExplains(lossOf: $0, leavesValue: origins[$0.key] != nil)
+        }
+        let count = Set(unexplained.map(\.key)).count
+        guard count == 0 else { return "\(count) of \(final.count) keys lacked an acknowledged write" }
+        guard rules.failsWholeTest(lost) else { return nil }
+        return "each node had lost writes that it took during a fault; "
+            + "a later crash may be the cause, so leave more than 2 s between faults"
     }
 
     /// Whether the load's users have written values, and no read has found one of them.
@@ -34,40 +44,6 @@ extension KeyValueJudge: ConvergingJudge {
                 $0.kind == .get && $0.outcome == .ok && $0.result != ValueIdentity.absent
                     && !LoadValues.isPreloaded($0.result)
             }
-    }
-}
-
-/// Decides which of two writes an eventually consistent store must keep.
-///
-/// Replicas may order writes in any way if neither had spread when the other began. A crash may lose a write
-/// that hasn't spread.
-private struct Replacement {
-    let faults: FaultTimes
-    let isReplicated: Bool
-
-    private static let spreadNanoseconds = ConvergenceTimes.spreadNanoseconds
-    /// The time after which a key must have some value that outlasts a fault.
-    private static let copyNanoseconds = UInt64.milliseconds(500)
-
-    /// - Parameter origin: the write that left the final value; nil if the key has none.
-    func mustReplace(_ origin: KeyValueOperation?, by write: KeyValueOperation) -> Bool {
-        let kept = origin?.latestEffect ?? 0
-        guard kept < write.invokedNanoseconds else { return false }
-        guard isReplicated else { return true }
-        guard let origin else { return outlastsCrashes(write, after: Self.copyNanoseconds) }
-        guard outlastsCrashes(write, after: Self.spreadNanoseconds) else { return false }
-        // Until the first fault, a client stays with its replica.
-        let firstFault = faults.disturbances.first?.lowerBound ?? .max
-        if origin.client == write.client, write.returnedNanoseconds < firstFault { return true }
-        return faults.hasCalm(of: Self.spreadNanoseconds, from: kept, to: write.invokedNanoseconds)
-    }
-
-    /// Whether a write has had some calm time before the next crash, or no crash has followed.
-    private func outlastsCrashes(_ write: KeyValueOperation, after nanoseconds: UInt64) -> Bool {
-        guard let crash = faults.crashes.first(where: { $0.upperBound >= write.invokedNanoseconds }) else {
-            return true
-        }
-        return faults.hasCalm(of: nanoseconds, from: write.returnedNanoseconds, to: crash.lowerBound)
     }
 }
 

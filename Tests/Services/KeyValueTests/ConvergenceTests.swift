@@ -36,8 +36,21 @@ struct ConvergenceTests {
     private func diverges(_ judge: KeyValueJudge, faults: ClosedRange<UInt64>? = nil, isReplicated: Bool = true) -> Bool
     {
         let spans = faults.map { [$0] } ?? []
-        let times = FaultTimes(disturbances: spans, crashes: spans)
-        return judge.divergence(ofReadsSince: Self.end, faults: times, isReplicated: isReplicated) != nil
+        let times = FaultTimes(disturbances: spans, crashes: spans.map { .init(of: 0, in: $0) })
+        return judge.divergence(ofReadsSince: Self.end, faults: times, receipts: [], isReplicated: isReplicated) != nil
+    }
+
+    private func diverges(_ judge: KeyValueJudge, _ faults: FaultTimes, _ receipts: [WriteReceipt] = []) -> Bool {
+        judge.divergence(ofReadsSince: Self.end, faults: faults, receipts: receipts, isReplicated: true) != nil
+    }
+
+    private func receipt(client: Int = 1, at milliseconds: UInt64, node: Int, test: Int? = nil) -> WriteReceipt {
+        WriteReceipt(client: client, time: .milliseconds(milliseconds) + 10, node: node, test: test)
+    }
+
+    private func crash(of node: Int, at milliseconds: UInt64) -> FaultTimes {
+        let time = UInt64.milliseconds(milliseconds)
+        return FaultTimes(disturbances: [time...time], crashes: [.init(of: node, in: time...time)])
     }
 
     @Test("replicas must agree, on either of two writes that are close in time")
@@ -81,9 +94,39 @@ struct ConvergenceTests {
         arguments: [(nil, true), (7, false), (9, true)] as [(UInt64?, Bool)])
     func duringFault(crash: UInt64?, mustLast: Bool) throws {
         let crashes = crash.map { [UInt64.seconds($0)...UInt64.seconds($0)] } ?? []
-        let times = FaultTimes(disturbances: [UInt64.seconds(4)...UInt64.seconds(6)] + crashes, crashes: crashes)
+        let times = FaultTimes(
+            disturbances: [UInt64.seconds(4)...UInt64.seconds(6)] + crashes,
+            crashes: crashes.map { .init(of: 0, in: $0) })
         let history = try judge(secondAt: 5_000, reads: [Self.first])
-        #expect((history.divergence(ofReadsSince: Self.end, faults: times, isReplicated: true) != nil) == mustLast)
+        #expect(diverges(history, times) == mustLast)
+    }
+
+    @Test(
+        "the crash of another node than the one that has answered excuses only half a second",
+        arguments: [(1, 6_500, false), (1, 7_500, true), (2, 5_400, false), (2, 5_600, true)] as [(Int, UInt64, Bool)])
+    func otherNode(dead: Int, time: UInt64, mustLast: Bool) throws {
+        let history = try judge(secondAt: 5_000, reads: [Self.first])
+        #expect(diverges(history, crash(of: dead, at: time), [receipt(at: 5_000, node: 1)]) == mustLast)
+    }
+
+    @Test("some node must keep the writes that test a fault, whatever follows", arguments: [1, 2])
+    func wholeTest(nodeOfKeptWrite: Int) throws {
+        let history = try judge(secondAt: 5_000, reads: [Self.first])
+        let lost = receipt(at: 5_000, node: 1, test: 7)
+        let kept = receipt(client: 2, at: 5_000, node: nodeOfKeptWrite, test: 7)
+        #expect(diverges(history, crash(of: 1, at: 5_100), [lost, kept]) == (nodeOfKeptWrite == 1))
+    }
+
+    @Test("a command excuses no loss, but may hide a cut between the nodes of two writes")
+    func command() throws {
+        let faults = FaultTimes(firstCommand: 0)
+        #expect(diverges(try judge(reads: [ValueIdentity.absent]), faults))
+        #expect(!diverges(try judge(secondAt: 5_000, reads: [Self.first]), faults))
+        #expect(diverges(try judge(secondAt: 5_000, by: 0, reads: [Self.first]), faults))
+        for node in [0, 1] {
+            let receipts = [receipt(client: 0, at: 1_000, node: 0), receipt(client: 0, at: 1_100, node: node)]
+            #expect(diverges(try judge(by: 0, reads: [Self.first]), faults, receipts) == (node == 0))
+        }
     }
 
     @Test("reads that find only the values from before the load prove nothing")

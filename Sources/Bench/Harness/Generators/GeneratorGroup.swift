@@ -75,6 +75,7 @@ package final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind 
         case .sendWitnesses: for session in sessions(first: true) { session.sendWitnesses() }
         case .endBlackout: for session in sessions { session.endBlackout() }
         case .strike(let text): for session in sessions { session.strike(try Fault(parsing: text)) }
+        case .noteDeath: for session in sessions(first: true) { session.noteDeath() }
         case .beginPeriod(let text): for session in sessions { session.beginPeriod(since: text) }
         case .pauseHolder: for session in sessions(first: true) { session.pauseHolder() }
         case .reconnect: for session in sessions { session.reconnect() }

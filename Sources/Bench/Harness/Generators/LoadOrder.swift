@@ -23,6 +23,8 @@ package enum LoadOrder: Sendable, Codable {
     case endBlackout
     /// A fault, as text.
     case strike(String)
+    /// The kill of a node, which was the latest strike, is complete.
+    case noteDeath
     /// A user's command has been started; the text is its fault's.
     case beginPeriod(String)
     /// Lets the first generator pause its next client that goes on with a lock.

@@ -107,11 +107,12 @@ extension ClusterTrial {
             deployment: deployment, waitForEnd: load.waitForWindowEnd, pauseHolder: load.pauseHolder,
             stake: { [load] in load.stake(before: earlier + $0) }, load: load,
             hasServedWrite: { [load] in load.status().isServing }, endWindow: { [load] in load.tell(.pause(at: 0)) },
-            drill: Drill(in: folder, on: deployment, isPrivate: plan.subject.startsNodes, environment.interruption)
-        ) { [self] text, fault in
-            environment.live?.strike(text)
-            onStrike(fault)
-            load.tell(fault == nil ? .beginPeriod(text) : .strike(text))
-        }
+            drill: Drill(in: folder, on: deployment, isPrivate: plan.subject.startsNodes, environment.interruption),
+            afterDeath: { [load] in load.tell(.noteDeath) },
+            strike: { [self] text, fault in
+                environment.live?.strike(text)
+                onStrike(fault)
+                load.tell(fault == nil ? .beginPeriod(text) : .strike(text))
+            })
     }
 }

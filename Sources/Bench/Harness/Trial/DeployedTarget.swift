@@ -20,6 +20,8 @@ struct DeployedTarget: FaultTarget {
     let endWindow: () -> Void
     let drill: Drill
     var commandWatch: CommandWatch?
+    /// Is called when a node has been killed.
+    var afterDeath: () -> Void = {}
     /// Applies a fault to the clients. A command has only its text.
     var strike: (_ text: String, Fault?) -> Void
 
@@ -86,6 +88,7 @@ struct DeployedTarget: FaultTarget {
         if isKill { strike("\(fault)", fault) }
         try deployment.apply(fault)
         if !isKill { strike("\(fault)", fault) }
+        if isKill, fault.killedNode != nil { afterDeath() }
     }
 
     var cutsPowerOfDeadNodes: Bool { true }
@@ -96,6 +99,7 @@ struct DeployedTarget: FaultTarget {
         let stakes = PowerStakes(place: { stake(number) }, load: load, role: lossRole)
         try deployment.abilities.withholdSyncs?(fault.nodes + others, stakes)
         try deployment.apply(fault)
+        afterDeath()
     }
 
     func start(_ command: TimedFault) throws {

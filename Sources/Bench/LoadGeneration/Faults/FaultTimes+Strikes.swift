@@ -1,37 +1,37 @@
 import ProtocolKit
+import Records
 
 /// A fault that has struck; a user's command has no form.
 struct Strike {
     let time: UInt64
     let fault: Fault?
+    /// When the node that it kills was dead. A kill is announced before it is done.
+    var deathTime: UInt64?
 }
 
 extension FaultTimes {
-    /// A kill is announced before it is done, and is done within this time.
-    static let killNanoseconds: UInt64 = 250_000_000
-
-    /// A cut or a pause that no other fault ends lasts for ever. So does a command, which may kill a node at any time.
-    init(of strikes: [Strike]) {
-        self.init()
+    /// A cut or a pause that no other fault ends lasts for ever.
+    ///
+    /// - Parameter seenCrashes: those that commands may have caused.
+    init(of strikes: [Strike], seenCrashes: [Crash] = []) {
+        self.init(crashes: seenCrashes, firstCommand: strikes.first { $0.fault == nil }?.time)
         var inForce = FaultsInForce()
         var since: UInt64?
         var unclear: [UInt64] = []
         for strike in strikes {
-            if case .kill? = strike.fault { crashes.append(strike.time...strike.time + Self.killNanoseconds) }
-            if !inForce.follow(strike.fault) { unclear.append(strike.time) }
+            guard let fault = strike.fault else { continue }
+            if let node = fault.killedNode {
+                crashes.append(Crash(of: Int(node.rawValue), in: strike.time...(strike.deathTime ?? strike.time)))
+            }
+            if !inForce.follow(fault) { unclear.append(strike.time) }
             let start = since ?? strike.time
             since = inForce.isEmpty ? nil : start
             if inForce.isEmpty { disturbances.append(start...strike.time) }
         }
-        let isEndless = inForce.isCut || !inForce.paused.isEmpty || strikes.contains { $0.fault == nil }
-        let end = isEndless ? .max : strikes.last?.time ?? 0
+        let end = inForce.isCut || !inForce.paused.isEmpty ? .max : strikes.last?.time ?? 0
         if let since { disturbances.append(since...end) }
-        if let first = unclear.first {
-            disturbances.append(first...end)
-            crashes.append(first...end)
-        }
+        if let first = unclear.first { disturbances.append(first...end) }
         disturbances.sort { $0.lowerBound < $1.lowerBound }
-        crashes.sort { $0.lowerBound < $1.lowerBound }
     }
 }
 
@@ -42,17 +42,17 @@ private struct FaultsInForce {
 
     var isEmpty: Bool { dead.isEmpty && paused.isEmpty && !isCut }
 
-    /// Returns false for a fault of which it isn't known when it takes effect, or what it may destroy.
-    mutating func follow(_ fault: Fault?) -> Bool {
+    /// Returns false for a fault of which it isn't known how long it hinders the replicas.
+    mutating func follow(_ fault: Fault) -> Bool {
         switch fault {
-        case .kill(let node)?:
+        case .kill(let node), .killAt(let node, _), .wipe(let node):
             dead.insert(node)
             paused.remove(node)
-        case .restart(let node)?: dead.remove(node)
-        case .pause(let node)?: paused.insert(node)
-        case .resume(let node)?: paused.remove(node)
-        case .heal?: isCut = false
-        case let other? where other.isCut: isCut = true
+        case .restart(let node): dead.remove(node)
+        case .pause(let node): paused.insert(node)
+        case .resume(let node): paused.remove(node)
+        case .heal: isCut = false
+        case _ where fault.isCut: isCut = true
         default: return false
         }
         return true

@@ -37,8 +37,10 @@ extension LoadSession {
     }
 
     private func compareReplicas(since start: UInt64, until deadline: UInt64) {
+        let faults = FaultTimes(of: strikes, seenCrashes: stakes?.seenCrashes ?? [])
         let found = withConvergingJudge {
-            $0.divergence(ofReadsSince: start, faults: FaultTimes(of: strikes), isReplicated: plan.nodes > 1)
+            $0.divergence(
+                ofReadsSince: start, faults: faults, receipts: stakes?.receipts ?? [], isReplicated: plan.nodes > 1)
         }
         let limit = Quantity.describe(nanoseconds: plan.pace.timeout(Self.convergence.limit))
         divergence = found.map { "\(limit) after the load, \($0)" }

@@ -42,7 +42,17 @@ extension LoadSession {
     private func noteStrike(_ fault: Fault?) {
         let now = MonotonicClock.now()
         strikes.append(Strike(time: now, fault: fault))
-        stakes?.noteStrike(at: now)
+        stakes?.noteStrike(fault, at: now)
+    }
+
+    /// Notes that the kill which has struck last is complete.
+    package func noteDeath() {
+        loop.perform { [self] in
+            guard let last = strikes.indices.last else { return }
+            let now = MonotonicClock.now()
+            strikes[last].deathTime = now
+            stakes?.noteDeath(at: now)
+        }
     }
 
     /// Puts the promise at stake in a fault that is about to strike, by its position in the plan.

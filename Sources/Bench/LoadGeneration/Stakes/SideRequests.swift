@@ -39,6 +39,12 @@ final class SideRequests<ProvidedService: Service> {
         return underWay.keys.sorted().map { OperationID($0) }
     }
 
+    /// Only known while an answer is handled.
+    private var answeringNode: Int? {
+        guard let node = (session.driver as? any NodeNamingDriver)?.answerSource.node else { return nil }
+        return node == AnswerLog.unknown ? nil : Int(node)
+    }
+
     /// The stakes that the service has; nil if it has none.
     @inline(never) @_semantics("optimize.sil.specialize.generic.never")
     func makeStakes(promise: any ServicePromise) -> (any Stakes)? {
@@ -52,8 +58,10 @@ final class SideRequests<ProvidedService: Service> {
                 of: source, plan, probes: mustConverge ? probes : nil
             ) {
                 [self] operation, place, done in
-                send(operation, by: place % session.share.clients.count) { answer, _ in
-                    if case .answered = answer { done(true) } else { done(false) }
+                let client = place % session.share.clients.count
+                send(operation, by: client) { [self] answer, now in
+                    guard case .answered = answer else { return done(nil) }
+                    done(WriteReceipt(client: client, time: now, node: answeringNode))
                 }
             }
         }

@@ -186,7 +186,7 @@ final class StakedLocks: Stakes {
         return now < (all.contains(where: \.isHeld) ? latest.began + .milliseconds(20) : deadline)
     }
 
-    func noteStrike(at now: UInt64) {
+    func noteStrike(_ fault: Fault?, at now: UInt64) {
         // Only a fault that threatens no lock comes unannounced, as one does that ends another.
         guard let fault = comingFault.take() else { return }
         // The further losses of power have the numbers beyond the plan.

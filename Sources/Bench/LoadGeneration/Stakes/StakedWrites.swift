@@ -5,13 +5,13 @@ import Records
 /// Writes a key before the load, and another just before each fault. The final reads show whether they were kept.
 final class StakedWrites<Operation>: Stakes {
     typealias Stake = StakedWrite<Operation>
-    /// Sends an operation with the client that a script's operation at this place has.
-    typealias Send = (Operation, _ place: Int, _ then: @escaping (_ isAnswered: Bool) -> Void) -> Void
+    /// Sends an operation with the client that a script's operation at this place has. Only an answer has a receipt.
+    typealias Send = (Operation, _ place: Int, _ then: @escaping (WriteReceipt?) -> Void) -> Void
 
     /// The writes during each fault, and the alarms at which they are sent.
     struct Probes {
         var count: Int
-        var setAlarm: (_ due: UInt64, @escaping (_ now: UInt64) -> Void) -> Void
+        var setAlarm: NodeWatch.SetAlarm
     }
 
     private static var most: Int { 256 }
@@ -38,7 +38,7 @@ final class StakedWrites<Operation>: Stakes {
     private var failures = 0
     /// The number of its latest write, unless that has been answered.
     private var unanswered: Int?
-    private let send: Send
+    let send: Send
     let plan: PlannedTrial
     private let waitNanoseconds: UInt64
     /// The time until which the next fault waits for the latest write; 0 once that has ended.
@@ -70,14 +70,16 @@ final class StakedWrites<Operation>: Stakes {
     /// Whether at least half of the further series are left.
     var hasSpareSeries: Bool { 2 * seriesOfBlackouts < Self.mostOfBlackouts }
 
+    /// The places in a series of the writes that change the key of its first.
+    var kindsOfChanges: [Int] { series(0).enumerated().filter { $1.precursor == 0 }.map(\.offset) }
+
     private func nextSeries() -> [Stake] {
         seriesCount += 1
         return series(seriesCount - 1)
     }
 
     func place(before fault: Int, at now: UInt64) {
-        replicas.isThreatened = true
-        replicas.isLastThreat = !plan.faults.dropFirst(fault + 1).contains(where: \.threatensState)
+        if plan.faults.dropFirst(fault).first?.command != nil { watchNodes(at: now) }
         // A later write of the series would hide the loss of an earlier one.
         due = []
         later = []
@@ -117,16 +119,21 @@ final class StakedWrites<Operation>: Stakes {
 
     /// Sends each write when the one before has been answered. `done` learns whether all were.
     ///
-    /// - Parameter pause: the time after each; only a store with ``probes`` can have one.
+    /// - Parameters:
+    ///   - pause: the time after each; only a store with ``probes`` can have one.
+    ///   - test: see ``WriteReceipt/test``.
     func write(
-        _ chain: ArraySlice<Stake>, by client: Int? = nil, pause: UInt64 = 0, then done: @escaping (Bool) -> Void
+        _ chain: ArraySlice<Stake>, by client: Int? = nil, pause: UInt64 = 0, test: Int? = nil,
+        then done: @escaping (Bool) -> Void
     ) {
         guard !isSettled, let next = chain.first else { return done(!isSettled) }
         placed.append(next)
         let client = client ?? placed.count - 1
-        send(next.write, client) { [self] isAnswered in
-            guard isAnswered else { return done(false) }
-            let goOn = { [self] in write(chain.dropFirst(), by: client, pause: pause, then: done) }
+        send(next.write, client) { [self] receipt in
+            guard var receipt else { return done(false) }
+            receipt.test = test
+            if probes != nil { replicas.receipts.append(receipt) }
+            let goOn = { [self] in write(chain.dropFirst(), by: client, pause: pause, test: test, then: done) }
             guard pause > 0, let probes else { return goOn() }
             probes.setAlarm(MonotonicClock.now() + pause) { _ in goOn() }
         }
@@ -185,8 +192,8 @@ final class StakedWrites<Operation>: Stakes {
     ) {
         guard !isSettled, let write else { return done(.impossible) }
         placed.append(write.stake)
-        send(write.stake.write, client) { [self] isAnswered in
-            guard isAnswered else { return done(.prepared) }
+        send(write.stake.write, client) { [self] receipt in
+            guard receipt != nil else { return done(.prepared) }
             if let read = write.noteAnswer() { send(read, client) { _ in } }
             done(.written(marker: write.isNewPut ? write.stake.marker : nil))
         }
@@ -210,9 +217,9 @@ final class StakedWrites<Operation>: Stakes {
         let number = placed.count
         unanswered = number
         // A client that gets answers makes the next write too.
-        send(next.write, failures) { [self] isAnswered in
+        send(next.write, failures) { [self] receipt in
             // After a failure, the later writes of the series might change nothing.
-            guard isAnswered, unanswered == number else { return done(.prepared) }
+            guard receipt != nil, unanswered == number else { return done(.prepared) }
             unanswered = nil
             if rest.count > 1 { later.append(rest.dropFirst()) }
             done(.written(marker: next.marker))
@@ -249,9 +256,12 @@ final class StakedWrites<Operation>: Stakes {
 
     func settle(at now: UInt64, then done: @escaping () -> Void) {
         isSettled = true
+        replicas.watch?.stop()
         done()
     }
 
+    var receipts: [WriteReceipt] { replicas.receipts }
+    var seenCrashes: [FaultTimes.Crash] { replicas.watch?.crashes ?? [] }
     var heldAcross: Set<Int>? { nil }
     var hasLapsed: Bool { false }
 }

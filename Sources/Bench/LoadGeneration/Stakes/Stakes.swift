@@ -1,3 +1,4 @@
+import ProtocolKit
 import Records
 
 /// Puts a service's promise at stake before each fault, beside the load. It is confined to the load's loop.
@@ -28,8 +29,11 @@ protocol Stakes: AnyObject {
     /// Whether the next fault should wait.
     func isPlacing(at now: UInt64) -> Bool
 
-    /// Notes that the fault has struck.
-    func noteStrike(at now: UInt64)
+    /// Notes that a fault has struck, or that a kill is about to. A user's command has no form.
+    func noteStrike(_ fault: Fault?, at now: UInt64)
+
+    /// Notes that the latest kill is complete.
+    func noteDeath(at now: UInt64)
 
     /// Notes that a node has been started again.
     func noteRestart()
@@ -40,11 +44,24 @@ protocol Stakes: AnyObject {
     /// Tests what is still at stake, once the load has ended.
     func settle(at now: UInt64, then done: @escaping () -> Void)
 
+    /// The answers to the writes that replicas must keep.
+    var receipts: [WriteReceipt] { get }
+
+    /// The times at which replicas have stopped serving after a user's command.
+    var seenCrashes: [FaultTimes.Crash] { get }
+
     /// The faults across which a lock was held, and then asked for by another user; nil for a service without locks.
     var heldAcross: Set<Int>? { get }
 
     /// Whether, after a kill or a user's command, every staked lease has ended before the servers granted locks again.
     var hasLapsed: Bool { get }
+}
+
+// Only the replicas of a store need these.
+extension Stakes {
+    func noteDeath(at now: UInt64) {}
+    var receipts: [WriteReceipt] { [] }
+    var seenCrashes: [FaultTimes.Crash] { [] }
 }
 
 extension PlannedTrial {

@@ -4,7 +4,8 @@ package protocol ConvergingJudge {
     var awaitsConvergence: Bool { get }
 
     /// Says how the reads since a time show that the replicas haven't converged; nil if they have.
-    func divergence(ofReadsSince start: UInt64, faults: FaultTimes, isReplicated: Bool) -> String?
+    func divergence(ofReadsSince start: UInt64, faults: FaultTimes, receipts: [WriteReceipt], isReplicated: Bool)
+        -> String?
 }
 
 package enum ConvergenceTimes {
@@ -12,15 +13,46 @@ package enum ConvergenceTimes {
     package static let spreadNanoseconds: UInt64 = 2_000_000_000
 }
 
-/// When a trial's faults could keep a write from spreading, or destroy it. Both lists are in the order of their starts.
-package struct FaultTimes: Sendable, Equatable {
-    package var disturbances: [ClosedRange<UInt64>]
-    /// The times in which a node may have died.
-    package var crashes: [ClosedRange<UInt64>]
+/// The answer to a staked write. Its client and its time name that write in the history.
+package struct WriteReceipt: Sendable, Equatable {
+    package var client: Int
+    package var time: UInt64
+    /// The node that gave it; nil if the driver doesn't say.
+    package var node: Int?
+    /// A number that it shares with like writes through the other nodes, if they were made to test a fault.
+    package var test: Int?
 
-    package init(disturbances: [ClosedRange<UInt64>] = [], crashes: [ClosedRange<UInt64>] = []) {
+    package init(client: Int, time: UInt64, node: Int?, test: Int? = nil) {
+        self.client = client
+        self.time = time
+        self.node = node
+        self.test = test
+    }
+}
+
+/// When a trial's faults could keep a write from spreading, or destroy it.
+package struct FaultTimes: Sendable, Equatable {
+    /// The time in which a node has died.
+    package struct Crash: Sendable, Equatable {
+        package var node: Int
+        package var span: ClosedRange<UInt64>
+
+        package init(of node: Int, in span: ClosedRange<UInt64>) {
+            self.node = node
+            self.span = span
+        }
+    }
+
+    /// In the order of their starts.
+    package var disturbances: [ClosedRange<UInt64>]
+    package var crashes: [Crash]
+    /// When the first of the user's commands began. From then on, links may be cut without a sign.
+    package var firstCommand: UInt64?
+
+    package init(disturbances: [ClosedRange<UInt64>] = [], crashes: [Crash] = [], firstCommand: UInt64? = nil) {
         self.disturbances = disturbances
         self.crashes = crashes
+        self.firstCommand = firstCommand
     }
 
     /// Whether there is a stretch of more than some length between two times in which no fault was in force.

@@ -16,7 +16,7 @@ struct FaultTimesTests {
     func calm() {
         let both = times([.kill(a), .kill(b), .restart(a), .restart(b), .pause(a), .resume(a)])
         #expect(both.disturbances == [1...4, 5...6])
-        #expect(both.crashes.map(\.lowerBound) == [1, 2])
+        #expect(both.crashes == [.init(of: 0, in: 1...1), .init(of: 1, in: 2...2)])
     }
 
     @Test("a cut that stays lasts for ever, and a node that stays dead disturbs no longer")
@@ -25,8 +25,15 @@ struct FaultTimesTests {
         #expect(times([.kill(a)]).disturbances == [1...1])
     }
 
-    @Test("a command may kill at any later time")
-    func command() {
-        #expect(times([nil]).crashes == [1...UInt64.max])
+    @Test("a command, a slow disk and a client's fault are no crashes")
+    func others() {
+        #expect(times([nil]) == FaultTimes(firstCommand: 1))
+        #expect(times([.slowDisk(a, factor: 2), .client(0, .kill)]).crashes.isEmpty)
+    }
+
+    @Test("a loss of power lasts until its node is dead")
+    func slowDeath() throws {
+        let strike = Strike(time: 1, fault: try Fault(parsing: "power-off 1"), deathTime: 9)
+        #expect(FaultTimes(of: [strike]).crashes == [.init(of: 1, in: 1...9)])
     }
 }

@@ -76,9 +76,9 @@ struct StakedLockTests {
         #expect(stakes.isPlacing(at: 0))
         server.run(until: .milliseconds(2))
         #expect(!stakes.isPlacing(at: server.now))
-        stakes.noteStrike(at: 0)
+        stakes.noteStrike(nil, at: 0)
         // This one ends another fault, and must not stop the rivals.
-        stakes.noteStrike(at: 0)
+        stakes.noteStrike(nil, at: 0)
         fault(server)
         server.run(until: .seconds(seconds))
         var isSettled = false
@@ -101,7 +101,7 @@ struct StakedLockTests {
             if step == 290 { old = server.locked }
         }
         stakes.place(before: 0, at: server.now)
-        stakes.noteStrike(at: server.now)
+        stakes.noteStrike(nil, at: server.now)
         if forgets { server.locked.subtract(old) }
         server.run(until: .seconds(45))
         #expect((server.overlaps > 0) == forgets && server.holds.isEmpty)
@@ -144,7 +144,7 @@ struct StakedLockTests {
         let stakes = StakedLocks(plan, server.requests)
         stakes.place(before: 0, at: 0)
         server.run(until: .milliseconds(20))
-        stakes.noteStrike(at: server.now)
+        stakes.noteStrike(nil, at: server.now)
         return stakes
     }
 
@@ -207,7 +207,7 @@ struct StakedLockTests {
         let stakes = StakedLocks(plan, server.requests)
         stakes.place(before: 0, at: 0)
         server.run(until: .milliseconds(20))
-        stakes.noteStrike(at: server.now)
+        stakes.noteStrike(nil, at: server.now)
         stakes.noteCommand(at: server.now)
         server.run(until: .seconds(seconds))
         #expect(server.overlaps == 0)
@@ -273,7 +273,7 @@ struct StakedLockTests {
             server.run(until: time)
             stakes.place(before: fault, at: time)
             server.run(until: time + .milliseconds(2))
-            stakes.noteStrike(at: 0)
+            stakes.noteStrike(nil, at: 0)
         }
         server.isUp = false
         server.run(until: .seconds(11))

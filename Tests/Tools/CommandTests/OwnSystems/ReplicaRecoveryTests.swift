@@ -12,6 +12,10 @@ struct ReplicaRecoveryTests {
     private static let blackout = "--think 50ms --fault '500ms kill all for 200ms'"
     private static let twoBlackouts = blackout + " --fault '6s kill all for 200ms' --duration 8s"
     private static let lateCommand = "--think 50ms --fault '2s run: sleep .4; kill -9 $(cat pid2)'"
+    private static let longCommand =
+        "--think 50ms --duration 7s --fault '2s run: kill -STOP $(cat pid0); sleep 2; kill -9 $(cat pid0)'"
+    private static let twoCrashes =
+        "--think 50ms --duration 7s --fault '2s kill 0 for 2s' --fault '5s kill 1 for 500ms'"
     private static let cut = "--think 50ms --fault '1s partition 2|rest' --fault '3s heal'"
     private static let replicaCrash = "--rate 200 --duration 2s --fault '500ms kill 1' --fault '1s restart 1'"
     private static let slowCrash = "--rate 10 --fault '1s kill 0' --fault '2s restart 0'"
@@ -24,7 +28,7 @@ struct ReplicaRecoveryTests {
             promise: eventual
             nodes: 3
             start-timeout: 15s
-            start: \(flags == Self.lateCommand ? supervised : server)
+            start: \(flags.contains("run:") ? supervised : server)
             client:
               http:
                 get: {method: GET, path: /$KEY, missing: 404}
@@ -44,6 +48,14 @@ struct ReplicaRecoveryTests {
     }
 
     @Test(
+        "so are replicas that lose their latest writes in a crash",
+        .enabled(if: Tier.isAll), arguments: [crash, twoCrashes, lateCommand, longCommand])
+    func withoutLog(flags: String) async throws {
+        let run = try await run(flaw: "no-log", flags)
+        #expect(run.records.first?.verdict.isCorrect == true, "\(run.result.testDescription)")
+    }
+
+    @Test(
         "a system that recovers only in part has no verdict",
         arguments: Tier.sample(
             3,
@@ -52,6 +64,10 @@ struct ReplicaRecoveryTests {
                 ("no-deletes", blackout, "lacked an acknowledged write"),
                 ("new-keys-only", crash, "the nodes disagreed"),
                 ("no-tombstones", crash, "the nodes disagreed"),
+                ("old-tombstones", twoCrashes, "lacked an acknowledged write"),
+                ("old-tombstones", longCommand, "lacked an acknowledged write"),
+                ("restamping", lateCommand, "lacked an acknowledged write"),
+                ("deaf", lateCommand, "lacked an acknowledged write|some keys took no write"),
                 ("restamping", crash, "lacked an acknowledged write"),
                 ("restamping", "--think 50ms --duration 7s --fault 'every 2s kill 0 for 1s'", "lacked an acknowledged"),
                 ("one-log", twoBlackouts, "lacked an acknowledged write"),

@@ -2,9 +2,11 @@
 
 $FLAW is one of these:
     none
+    no-log         still sound: a crash loses what the replica hasn't sent, which it does every 0.3 s
     no-repair      a write that a replica has missed is never sent again
     new-keys-only  only the first write of a key is sent again
     no-tombstones  a delete is never sent again
+    old-tombstones a delete is forgotten after 1 s
     no-rejoin      a restarted replica refuses all clients
     slow-no-rejoin the same, and before that it takes 1.2 s for each read of a probe
     deaf           a restarted replica acknowledges writes, and drops them
@@ -49,7 +51,7 @@ def merge(key, version):
         if key in values:
             overwritten.add(key)
         values[key] = version
-        if FLAW != "one-log" or not is_restarted:
+        if FLAW != "no-log" and (FLAW != "one-log" or not is_restarted):
             log.write(json.dumps([key, version]) + "\n")
 
 
@@ -61,19 +63,31 @@ def is_sent_again(key):
     return FLAW != "no-repair"
 
 
+def drop_old_tombstones():
+    oldest = time.monotonic_ns() - 10**9
+    for key in [key for key, (stamp, value) in values.items() if not value and stamp < oldest]:
+        del values[key]
+        for batch in unsent.values():
+            batch.pop(key, None)
+
+
 def push(peer):
     while True:
-        time.sleep(0.02)
+        time.sleep(0.3 if FLAW == "no-log" else 0.02)
         with guard:
+            if FLAW == "old-tombstones":
+                drop_old_tombstones()
             batch, unsent[peer] = unsent[peer], {}
         connection = http.client.HTTPConnection(peer, timeout=0.5)
         try:
-            if batch:
+            if batch or FLAW == "no-log":
                 connection.request("POST", "/", json.dumps(batch))
                 connection.getresponse()
         except (OSError, http.client.HTTPException):
             with guard:
                 unsent[peer] = {key: batch[key] for key in batch if is_sent_again(key)} | unsent[peer]
+                if FLAW == "no-log":
+                    unsent[peer] = dict(values)
         connection.close()
 
 

@@ -1,0 +1,71 @@
+import ProtocolKit
+import Verification
+
+/// Decides which writes the replicas of an eventually consistent store must keep.
+struct ReplicaRules {
+    private struct Answer: Hashable {
+        let client: Int
+        let time: UInt64
+    }
+
+    private static let spreadNanoseconds = ConvergenceTimes.spreadNanoseconds
+    /// The time in which a write is expected to get a second copy.
+    private static let copyNanoseconds = UInt64.milliseconds(500)
+
+    private let faults: FaultTimes
+    private let receipts: [Answer: WriteReceipt]
+
+    init(faults: FaultTimes, receipts: [WriteReceipt]) {
+        self.faults = faults
+        self.receipts = Dictionary(receipts.map { (Answer(client: $0.client, time: $0.time), $0) }) { first, _ in first
+        }
+    }
+
+    /// Whether a write must win over one that had ended before it. Otherwise replicas may order the two in any way.
+    func follows(_ write: KeyValueOperation, _ earlier: KeyValueOperation) -> Bool {
+        let start = earlier.returnedNanoseconds
+        let end = write.invokedNanoseconds
+        let firstCommand = faults.firstCommand ?? .max
+        if faults.hasCalm(of: Self.spreadNanoseconds, from: start, to: min(end, firstCommand)) { return true }
+        guard earlier.client == write.client else { return false }
+        if let node = receipt(of: write)?.node, node == receipt(of: earlier)?.node { return true }
+        // Until the first fault, a client stays with its replica.
+        let firstFault = min(firstCommand, faults.disturbances.first?.lowerBound ?? .max)
+        return write.returnedNanoseconds < firstFault || end - start > Self.spreadNanoseconds
+    }
+
+    /// A node's crash may lose what it had acknowledged and not yet spread, and what other nodes had just passed to it.
+    ///
+    /// - Parameter leavesValue: whether the key has kept an earlier value.
+    func crashExplains(lossOf write: KeyValueOperation, leavesValue: Bool) -> Bool {
+        let node = receipt(of: write)?.node
+        let answered = write.returnedNanoseconds
+        let calm = leavesValue ? Self.spreadNanoseconds : Self.copyNanoseconds
+        return faults.crashes.contains { crash in
+            guard crash.span.upperBound >= write.invokedNanoseconds else { return false }
+            guard node == nil || node == crash.node else {
+                return crash.span.lowerBound <= answered + Self.copyNanoseconds
+            }
+            return !faults.hasCalm(of: calm, from: answered, to: crash.span.lowerBound)
+        }
+    }
+
+    /// Whether every node has lost one of the writes that test some fault. Then nothing shows that replicas catch up.
+    func failsWholeTest(_ lost: [KeyValueOperation]) -> Bool {
+        let losers = Self.nodesByTest(lost.compactMap(receipt))
+        let all = Self.nodesByTest(Array(receipts.values))
+        return losers.contains { test, nodes in nodes == all[test] }
+    }
+
+    private static func nodesByTest(_ receipts: [WriteReceipt]) -> [Int: Set<Int?>] {
+        var nodes: [Int: Set<Int?>] = [:]
+        for receipt in receipts {
+            if let test = receipt.test { nodes[test, default: []].insert(receipt.node) }
+        }
+        return nodes
+    }
+
+    private func receipt(of write: KeyValueOperation) -> WriteReceipt? {
+        receipts[Answer(client: Int(write.client), time: write.returnedNanoseconds)]
+    }
+}
