@@ -49,7 +49,8 @@ struct Conclusion {
         let gaps = contest.rows.compactMap(figure.reading)
         guard figure.title == Figure.worstOutage.title, let longest = gaps.map(\.high).max(),
             longest <= Double(OutageRecord.noteworthyNanoseconds), gaps.allSatisfy({ $0.certainty == .measured }),
-            contest.rows.allSatisfy({ $0.records.allSatisfy { $0.partialOutage == nil && !$0.endsWithFailures } })
+            contest.rows.allSatisfy({ $0.records.allSatisfy { $0.partialOutage == nil && !$0.endsWithFailures } }),
+            !contest.rows.contains(where: { $0.records.contains(where: \.endsWithoutService) })
         else { return nil }
         let subject = Figure.minorityOutage.isShown(for: contest.rows) ? "On the main side, service" : "Service"
         return "\(subject) went on: no gap was longer than \(HumanUnits.duration(longest))."

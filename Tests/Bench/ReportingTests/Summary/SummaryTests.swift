@@ -127,6 +127,8 @@ struct SummaryTests {
             try TrialRecord.made(name).struck("kill follower", as: "kill 1", role: "follower", outage: UInt64(gap))
         }
         #expect(records.boards[0].conclusion == "Service went on: no gap was longer than 900 µs.")
+        let unended = records.map { $0.with { $0.validity.refuse(.errors, "no put succeeded after the fault") } }
+        #expect(unended.boards[0].conclusion.contains("went on") == false)
     }
 
     @Test("a scenario's question is the title, and its answer the first figure")
