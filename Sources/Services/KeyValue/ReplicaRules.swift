@@ -40,13 +40,23 @@ struct ReplicaRules {
     func crashExplains(lossOf write: KeyValueOperation, leavesValue: Bool) -> Bool {
         let node = receipt(of: write)?.node
         let answered = write.returnedNanoseconds
-        let calm = leavesValue ? Self.spreadNanoseconds : Self.copyNanoseconds
         return faults.crashes.contains { crash in
             guard crash.span.upperBound >= write.invokedNanoseconds else { return false }
             guard node == nil || node == crash.node else {
                 return crash.span.lowerBound <= answered + Self.copyNanoseconds
             }
+            let mayBeSlow = leavesValue || (node != nil && isAlone(crash))
+            let calm = mayBeSlow ? Self.spreadNanoseconds : Self.copyNanoseconds
             return !faults.hasCalm(of: calm, from: answered, to: crash.span.lowerBound)
+        }
+    }
+
+    /// Whether no other node has died with it. Only then may a lost key just have been slow to spread.
+    private func isAlone(_ crash: FaultTimes.Crash) -> Bool {
+        !faults.crashes.contains { other in
+            let start = max(other.span.lowerBound, crash.span.lowerBound)
+            let end = min(other.span.upperBound, crash.span.upperBound)
+            return other.node != crash.node && start <= end + Self.copyNanoseconds
         }
     }
 

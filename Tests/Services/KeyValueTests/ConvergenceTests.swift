@@ -109,6 +109,15 @@ struct ConvergenceTests {
         #expect(diverges(history, crash(of: dead, at: time), [receipt(at: 5_000, node: 1)]) == mustLast)
     }
 
+    @Test("a new key may take as long to spread, but must outlast a crash of several nodes", arguments: [false, true])
+    func newKey(areSeveral: Bool) throws {
+        let history = try judge(by: 0, reads: [ValueIdentity.absent])
+        let receipts = [1_000, 1_100].map { receipt(client: 0, at: $0, node: 0) }
+        var faults = crash(of: 0, at: 2_000)
+        if areSeveral { faults.crashes += crash(of: 1, at: 2_010).crashes }
+        #expect(diverges(history, faults, receipts) == areSeveral)
+    }
+
     @Test("some node must keep the writes that test a fault, whatever follows", arguments: [1, 2])
     func wholeTest(nodeOfKeptWrite: Int) throws {
         let history = try judge(secondAt: 5_000, reads: [Self.first])

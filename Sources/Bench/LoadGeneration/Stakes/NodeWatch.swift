@@ -1,6 +1,6 @@
 import ProtocolKit
 
-/// Finds out when a user's commands take nodes down, by reading through each node's own client.
+/// Finds out when nodes stop serving and come back, by reading through each node's own client.
 ///
 /// A crash and a pause look alike to a client, so both count as crashes. It is confined to the load's loop.
 final class NodeWatch {
@@ -31,6 +31,8 @@ final class NodeWatch {
 
     /// Called when a node stops serving.
     var onLoss: (_ now: UInt64) -> Void = { _ in }
+    /// Called when it serves again.
+    var onReturn: (_ now: UInt64) -> Void = { _ in }
     private let read: Read
     private let setAlarm: SetAlarm
     private var nodes: [Node]
@@ -49,6 +51,7 @@ final class NodeWatch {
     func stop() {
         isStopped = true
         onLoss = { _ in }
+        onReturn = { _ in }
     }
 
     private func ask(_ node: Int, at sent: UInt64) {
@@ -73,6 +76,7 @@ final class NodeWatch {
         if case .answered(let other) = outcome {
             if other == nil || other == node {
                 nodes[node] = Node(serves: true, latest: sent, latency: now - sent)
+                if before.serves == false || before.suspected != nil { onReturn(now) }
                 return
             }
             // Some nodes never serve their clients themselves.

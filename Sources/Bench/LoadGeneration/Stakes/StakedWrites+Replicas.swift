@@ -10,17 +10,27 @@ struct ReplicaStakes<Operation> {
         let client: Int
     }
 
+    /// Each kind of change for each node.
+    struct ChangeSet {
+        let changes: [Change]
+        /// When their keys have had time to reach all replicas.
+        let spreadTime: UInt64
+    }
+
     /// When the writes from the load's start have had time to reach all replicas; nil without such writes.
     var spreadTime: UInt64?
-    /// Sets with each kind of change for each node. The oldest comes first, since its keys have spread furthest.
-    var reserve: [[Change]] = []
+    /// The oldest comes first.
+    var reserve: [ChangeSet] = []
     var isFillingReserve = false
     var receipts: [WriteReceipt] = []
-    /// Nil until a user's command is about to run.
+    /// Nil until the first fault is about to strike.
     var watch: NodeWatch?
+    /// When the first of the user's commands began.
+    var firstCommand = UInt64.max
     /// How many there have been so far.
     var strikes = 0
     var threats = 0
+    var tickers = 0
     var tests = 0
     var series = 0
 }
@@ -42,7 +52,8 @@ extension StakedWrites {
     /// The pause between two old writes of a key. Replicas may order them by a coarse clock.
     private static var tickNanoseconds: UInt64 { .milliseconds(20) }
     private static var leastGapNanoseconds: UInt64 { .milliseconds(100) }
-    private static var largestReserve: Int { 16 }
+    /// The sets of changes, and those of them that ticks leave for tests.
+    private static var reserve: (most: Int, least: Int) { (32, 8) }
 
     /// A crash may cost replicas their recent writes. So a user's store also gets an old one of each kind.
     func placeAtStart(at now: UInt64) {
@@ -56,8 +67,16 @@ extension StakedWrites {
         }
     }
 
+    /// Whether writes go on between the faults. A loss of power chooses its own writes.
+    private var ticks: Bool { stakesEachKind || plan.hasCommands }
+
+    /// The crashes that commands may have caused. Other faults announce theirs.
+    var seenCrashes: [FaultTimes.Crash] {
+        replicas.watch?.crashes.filter { $0.span.upperBound >= replicas.firstCommand } ?? []
+    }
+
     func watchNodes(at now: UInt64) {
-        guard let probes, replicas.watch == nil else { return }
+        guard let probes, ticks, replicas.watch == nil else { return }
         let operation = placed[0].read
         let read: NodeWatch.Read = { [send] client, then in
             send(operation, client) { receipt in
@@ -65,14 +84,17 @@ extension StakedWrites {
             }
         }
         replicas.watch = NodeWatch(nodes: probes.count, at: now, read: read, setAlarm: probes.setAlarm)
-        replicas.watch?.onLoss = { [self] in testFault(since: $0) }
+        replicas.watch?.onLoss = { [self] in if $0 >= replicas.firstCommand { testFault(since: $0) } }
+        replicas.watch?.onReturn = { [self] in startTicking(at: $0) }
     }
 
     func noteStrike(_ fault: Fault?, at now: UInt64) {
         guard probes != nil else { return }
         replicas.strikes += 1
-        // A loss of power chooses its own writes.
-        if stakesEachKind || fault == nil { tick(since: now, strike: replicas.strikes) }
+        if fault == nil { replicas.firstCommand = min(replicas.firstCommand, now) }
+        replicas.tickers += 1
+        let isRecovery = plan.isFromFile && fault?.isEnding == true && replicas.strikes <= plan.faults.count
+        if ticks || isRecovery { startTicking(at: now) }
         switch fault {
         case let kill? where kill.killedNode != nil: replicas.threats += 1
         case .pause?, .partition?, .oneWay?: testFault(since: now)
@@ -95,18 +117,25 @@ extension StakedWrites {
         }
     }
 
-    /// Goes on writing until the next strike, ever more rarely. That fault may lose what was written since this one.
-    private func tick(since start: UInt64, strike: Int) {
+    /// Goes on writing until the next strike, ever more rarely.
+    ///
+    /// A node may drop writes while it recovers, a command may cut links at any time, and the next fault may lose
+    /// what was written since this one.
+    private func startTicking(at start: UInt64) {
+        replicas.tickers += 1
+        tick(since: start, ticker: replicas.tickers)
+    }
+
+    private func tick(since start: UInt64, ticker: Int) {
         let now = MonotonicClock.now()
-        probes?.setAlarm(now + max(Self.leastGapNanoseconds, (now - start) / 10)) { [self] _ in
-            guard replicas.strikes == strike, !isSettled else { return }
-            tick(since: start, strike: strike)
+        probes?.setAlarm(now + max(Self.leastGapNanoseconds, (now - start) / 10)) { [self] due in
+            guard replicas.tickers == ticker, !isSettled else { return }
+            tick(since: start, ticker: ticker)
             fillReserve {}
-            // A command may cut links at any time, which no client notices.
-            guard replicas.watch != nil else { return write(series(for: .tick).prefix(1)) { _ in } }
             var isFirstAnswer = true
             writeThroughEachNode(for: .tick) { [self] in
-                if isFirstAnswer, 2 * replicas.reserve.count > Self.largestReserve { makeChanges() }
+                let isRipe = replicas.reserve.count > Self.reserve.least && replicas.reserve[0].spreadTime < due
+                if isFirstAnswer, isRipe { makeChanges() }
                 isFirstAnswer = false
             }
         }
@@ -135,9 +164,7 @@ extension StakedWrites {
     /// It prepares one set after the other, until there are enough or the nodes don't answer.
     private func fillReserve(then done: @escaping () -> Void) {
         guard let probes, plan.isFromFile, !replicas.isFillingReserve else { return }
-        let tests = Self.testDelays.count * plan.faults.count(where: \.threatensState)
-        let wanted = plan.hasCommands ? Self.largestReserve : min(Self.largestReserve, tests)
-        guard replicas.reserve.count < wanted else { return done() }
+        guard replicas.reserve.count < Self.reserve.most else { return done() }
         let changes = (0..<probes.count).flatMap(keysToChange)
         replicas.isFillingReserve = !changes.isEmpty
         var prepared: [Change] = []
@@ -149,7 +176,8 @@ extension StakedWrites {
                 guard open == 0 else { return }
                 replicas.isFillingReserve = false
                 guard !prepared.isEmpty else { return }
-                replicas.reserve.append(prepared)
+                let spreadTime = MonotonicClock.now() + ConvergenceTimes.spreadNanoseconds
+                replicas.reserve.append(.init(changes: prepared, spreadTime: spreadTime))
                 fillReserve(then: done)
             }
         }
@@ -165,7 +193,7 @@ extension StakedWrites {
 
     private func makeChanges(test: Int? = nil) {
         guard !replicas.reserve.isEmpty else { return }
-        for change in replicas.reserve.removeFirst() {
+        for change in replicas.reserve.removeFirst().changes {
             write([change.stake], by: change.client, test: test) { _ in }
         }
     }

@@ -79,7 +79,7 @@ final class StakedWrites<Operation>: Stakes {
     }
 
     func place(before fault: Int, at now: UInt64) {
-        if plan.faults.dropFirst(fault).first?.command != nil { watchNodes(at: now) }
+        watchNodes(at: now)
         // A later write of the series would hide the loss of an earlier one.
         due = []
         later = []
@@ -261,7 +261,6 @@ final class StakedWrites<Operation>: Stakes {
     }
 
     var receipts: [WriteReceipt] { replicas.receipts }
-    var seenCrashes: [FaultTimes.Crash] { replicas.watch?.crashes ?? [] }
     var heldAcross: Set<Int>? { nil }
     var hasLapsed: Bool { false }
 }

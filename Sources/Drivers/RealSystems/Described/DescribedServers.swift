@@ -134,7 +134,7 @@ final class DescribedServers: ServerGroup {
         ) { [unowned self] in
             recallTime.load(ordering: .relaxed)
         } recoveryTime: { [unowned self] in
-            recoveryTimes.value[home % endpoints.count].map { max($0, recallTime.load(ordering: .relaxed)) } ?? 0
+            recoveryTimes.value[home % endpoints.count] ?? 0
         }
         if isOfLoad, let deputy = deputies.value[home % endpoints.count] { choice.write(to: deputy) }
         if isOfLoad, let named = redirections.value[home % endpoints.count] { choice.sendWrites(to: named) }

@@ -68,7 +68,9 @@ final class NodeChoice {
     /// A node that is back must take writes, or no judge would see what it does with them. One that only follows refuses
     /// them for good, so the tries become rare.
     private func sendWritesHomeIfDue() {
-        let recovery = max(recoveryTime(), infersRecovery ? max(seenRecovery, recallTime()) : 0)
+        var recovery = recoveryTime()
+        // A node may serve long after its restart.
+        if infersRecovery || recovery > 0 { recovery = max(recovery, seenRecovery, recallTime()) }
         if recovery > writeReturn.recovery {
             writeReturn = (recovery, 0, .milliseconds(100))
         }

@@ -3,7 +3,7 @@ import Testing
 
 @testable import LoadGeneration
 
-@Suite("The nodes that a user's command takes down")
+@Suite("The nodes that stop serving, and come back")
 struct NodeWatchTests {
     private typealias Answer = (outcome: NodeWatch.Outcome, milliseconds: UInt64)
 
@@ -21,7 +21,7 @@ struct NodeWatchTests {
     }
 
     /// Watches node 0, whose last answer repeats. Times are in milliseconds.
-    private func watch(_ answers: [Answer]) -> (crashes: [ClosedRange<UInt64>], losses: Int) {
+    private func watch(_ answers: [Answer]) -> (crashes: [ClosedRange<UInt64>], losses: Int, returns: Int) {
         let clock = Clock()
         var left = answers[...]
         let read: NodeWatch.Read = { _, then in
@@ -31,8 +31,10 @@ struct NodeWatchTests {
         let watch = NodeWatch(nodes: 1, at: 0, read: read) { clock.alarms.append(($0, $1)) }
         var losses = 0
         watch.onLoss = { _ in losses += 1 }
+        var returns = 0
+        watch.onReturn = { _ in returns += 1 }
         clock.run(until: .seconds(10))
-        return (watch.crashes.map { $0.span.lowerBound / 1_000_000...$0.span.upperBound / 1_000_000 }, losses)
+        return (watch.crashes.map { $0.span.lowerBound / 1_000_000...$0.span.upperBound / 1_000_000 }, losses, returns)
     }
 
     private let own: Answer = (.answered(by: 0), 0)
@@ -44,6 +46,7 @@ struct NodeWatchTests {
         let seen = watch([own, own, refusal, other, refusal, own, other])
         #expect(seen.crashes == [100...200, 500...600])
         #expect(seen.losses == 2)
+        #expect(seen.returns == 1)
     }
 
     @Test("a silent node is noticed before the timeout, and one that was only slow hasn't crashed")

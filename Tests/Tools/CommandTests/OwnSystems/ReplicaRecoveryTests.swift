@@ -66,6 +66,8 @@ struct ReplicaRecoveryTests {
                 ("no-tombstones", crash, "the nodes disagreed"),
                 ("old-tombstones", twoCrashes, "lacked an acknowledged write"),
                 ("old-tombstones", longCommand, "lacked an acknowledged write"),
+                ("briefly-deaf", crash, "lacked an acknowledged write"),
+                ("briefly-deaf", lateCommand + " --duration 7s", "lacked an acknowledged write"),
                 ("restamping", lateCommand, "lacked an acknowledged write"),
                 ("deaf", lateCommand, "lacked an acknowledged write|some keys took no write"),
                 ("restamping", crash, "lacked an acknowledged write"),

@@ -10,6 +10,7 @@ $FLAW is one of these:
     no-rejoin      a restarted replica refuses all clients
     slow-no-rejoin the same, and before that it takes 1.2 s for each read of a probe
     deaf           a restarted replica acknowledges writes, and drops them
+    briefly-deaf   the same for the keys that it has, in its first second
     read-only      a restarted replica refuses all writes
     no-overwrites  a restarted replica refuses the writes of keys that it has
     read-only-keys after a restart, all replicas refuse the writes of half of the keys
@@ -43,6 +44,7 @@ if FLAW == "restamping":
     values = {key: [time.monotonic_ns(), value] for key, (_, value) in values.items()}
 unsent = {peer: dict(values) for peer in os.environ["OTHER_PEERS"].split(",") if peer}
 overwritten = set()
+deaf_until = time.monotonic() + 1 if FLAW == "briefly-deaf" and is_restarted else 0
 guard = threading.Lock()
 
 
@@ -120,6 +122,8 @@ class Handler(BaseHTTPRequestHandler):
         if FLAW == "no-overwrites" and is_restarted and self.path in values:
             return self.answer(503)
         if FLAW == "deaf" and is_restarted:
+            return self.answer(200)
+        if self.path in values and time.monotonic() < deaf_until:
             return self.answer(200)
         if self.path.endswith(READ_ONLY_ENDINGS) and RESTART_MARK.exists():
             return self.answer(500)
