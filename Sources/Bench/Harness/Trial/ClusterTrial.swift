@@ -296,6 +296,7 @@ extension ClusterTrial {
         seen.load?.heldAcross = status.heldAcross
         seen.load?.hasLapsedStakes = status.hasLapsedStakes
         seen.load?.divergence = status.divergence
+        seen.load?.unreadNodes = status.unreadNodes
         seen.load?.malformedAnswers = status.malformedAnswers
         return status
     }

@@ -7,8 +7,8 @@ protocol AnyServiceSession: AnyObject {
     var kinds: (all: [String], followUps: [String]) { get }
     /// Prepares the operations of a script and returns their number.
     func prepare(_ part: ScriptRunner.Part) -> Int
-    /// The client of a script's first operation. The following clients send the others.
-    var firstScriptClient: Int { get set }
+    /// By how many nodes the operations of a script are moved on; nil unless replicas are compared.
+    var replicaPass: Int? { get set }
     var doubtingJudge: (any DoubtingJudge)? { get }
     var latestTries: WaveOfTries { get }
     /// Whether the final reads cover all that a ``Blackout`` may write.

@@ -29,11 +29,16 @@ extension LoadSession {
     private func readReplica(_ pass: Int, since start: UInt64, until deadline: UInt64) {
         guard phase == .epilogue else { return }
         guard pass < min(plan.nodes, share.clients.count) else { return compareReplicas(since: start, until: deadline) }
-        service.firstScriptClient = pass
+        if pass == 0, plan.isFromFile, plan.subject.sharesServers { unreadNodes = Set(0..<plan.nodes) }
+        service.replicaPass = pass
         read(service.prepare(.epilogue), retrying: true) { [unowned self] in
             guard !scripts.lacksAnswers else { return end(MonotonicClock.now()) }
             readReplica(pass + 1, since: start, until: deadline)
         }
+    }
+
+    func noteFinalRead(at node: Int32) {
+        if node == AnswerLog.unknown { unreadNodes = [] } else { unreadNodes.remove(Int(node)) }
     }
 
     private func compareReplicas(since start: UInt64, until deadline: UInt64) {
@@ -45,7 +50,9 @@ extension LoadSession {
         let limit = Quantity.describe(nanoseconds: plan.pace.timeout(Self.convergence.limit))
         divergence = found.map { "\(limit) after the load, \($0)" }
         let now = MonotonicClock.now()
-        guard divergence != nil else { return rewriteKeys(at: now) }
+        // A node that a command has restarted may still be on its way back.
+        let awaitsNodes = !unreadNodes.isEmpty && plan.hasCommands && !hasRewritten && start < deadline
+        guard divergence != nil || awaitsNodes else { return rewriteKeys(at: now) }
         guard start < deadline else { return end(now) }
         loop.alarms.set(at: now + Self.convergence.pause) { [unowned self] in readReplica(0, since: $0, until: deadline)
         }

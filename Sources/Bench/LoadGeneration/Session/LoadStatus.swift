@@ -62,6 +62,7 @@ package struct LoadStatus: Sendable, Codable {
     /// See ``LockProbe/isServed``.
     package var isProbeServed: Bool?
     package var divergence: String?
+    package var unreadNodes: Set<Int> = []
     package var overtime: [String: OvertimeCount] = [:]
     /// See ``FaultTarget/isServing``.
     package var isServing = false
@@ -98,6 +99,7 @@ package struct LoadStatus: Sendable, Codable {
         hasLapsedStakes = hasLapsedStakes || other.hasLapsedStakes
         isProbeServed = isProbeServed ?? other.isProbeServed
         divergence = divergence ?? other.divergence
+        unreadNodes.formUnion(other.unreadNodes)
         plansSecondTries = plansSecondTries || other.plansSecondTries
         noticeOfUndoing = noticeOfUndoing ?? other.noticeOfUndoing
         warningOfLateTries = warningOfLateTries ?? other.warningOfLateTries
@@ -169,7 +171,8 @@ extension LoadSession {
             drainingUsers: drainingUsers,
             blackoutProgress: blackout?.progress, blackoutKind: blackout?.kind, blackoutWrites: blackoutWrites,
             heldAcross: stakes?.heldAcross, hasLapsedStakes: stakes?.hasLapsed == true,
-            isProbeServed: lockProbe?.isServed, divergence: divergence, overtime: recorder.overtime ?? [:],
+            isProbeServed: lockProbe?.isServed, divergence: divergence, unreadNodes: unreadNodes,
+            overtime: recorder.overtime ?? [:],
             isServing: recorder.availability?.isServing == true,
             plansSecondTries: phase == .rest && sendsSecondTries && service.doubtingJudge != nil,
             noticeOfUndoing: hasTriesToUndo ? service.doubtingJudge?.noticeOfUndoing(during: service.latestTries) : nil,

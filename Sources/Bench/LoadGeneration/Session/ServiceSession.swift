@@ -63,7 +63,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     private var droppedSource: ProvidedService.Source?
     private var scripted: [Operation] = []
     private var part = ScriptRunner.Part.prologue
-    var firstScriptClient = 0
+    var replicaPass: Int?
     private(set) var latestTries = WaveOfTries()
     /// A copy of the judge from the end of the load on, if the judge gets its history too late to plan second tries.
     private var triesPlanner: ProvidedService.Judge?
@@ -272,7 +272,10 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         if session.phase == .prologue, !ending.hasFailed { session.load.mayHaveWritten = true }
         session.scripts.ended(id, ending, at: now) { place, sent in
             let note = ProvidedService.note(of: scripted[place])
-            if case .answered(let result) = completion { noteReach(of: place, result) }
+            if case .answered(let result) = completion {
+                noteReach(of: place, result)
+                if part == .epilogue { session.noteFinalRead(at: answerSource.node) }
+            }
             recordBesideLoad(client: client(ofScripted: place), note, completion, sent: sent, now, in: session)
         }
     }
@@ -381,7 +384,10 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
 
     private func client(ofScripted place: Int) -> Int {
         if case .secondTries(let wave, _) = part, let rivals { return rivals.number(at: place, inWave: wave) }
-        return (firstScriptClient + place) % clients.count
+        guard let replicaPass else { return place % clients.count }
+        // The client after the last one must have the next node too.
+        let count = clients.count < plan.nodes ? clients.count : clients.count / plan.nodes * plan.nodes
+        return (replicaPass + place) % count
     }
 
     // MARK: The history

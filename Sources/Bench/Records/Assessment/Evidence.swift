@@ -21,7 +21,8 @@ struct Evidence {
             doubt(aboutMalformedAnswers: load.malformedAnswers), unreadWrites(load), blindSpot, lostNode,
             uncheckedFaults, missedFault, failedQuietRepeat, failedLoss(load), idlePowerLoss(load, servers),
             unansweredKind(load), longLease(load), unfreedLock(load), lostService, unstakedFault(load),
-            unstakedLoss(load), load.divergence, stuckKey(load), shortLease(load), missingRivals(load, servers),
+            unstakedLoss(load), load.divergence, unreadReplica(load, servers), stuckKey(load), shortLease(load),
+            missingRivals(load, servers),
             unrepeatedDrill,
         ]
         return gaps.compactMap(\.self).first
@@ -42,6 +43,14 @@ struct Evidence {
     }
 
     private var blindSpot: String? { block.servers?.blindSpots.first { $0 != block.servers?.idlePowerLoss } }
+
+    /// A server that is down has no state to compare.
+    private func unreadReplica(_ load: LoadObservation, _ servers: ServerObservation) -> String? {
+        guard load.unreadNodes.count > servers.losses.count else { return nil }
+        let names = record.plan.connect.enumerated().filter { load.unreadNodes.contains($0.offset) }.map(\.element)
+        return "\(names.listed()) answered no read after the load, so the replicas weren't compared; "
+            + "to test only the others, leave \(names.count == 1 ? "it" : "them") out of --connect"
+    }
 
     private func stuckKey(_ load: LoadObservation) -> String? {
         guard load.lacksRewrites else { return nil }

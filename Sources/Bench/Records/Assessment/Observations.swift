@@ -101,6 +101,8 @@ package struct LoadObservation: Sendable {
     package var lacksRewrites = false
     /// How the final reads of an eventually consistent store differed from each other, or from its writes.
     package var divergence: String?
+    /// The running servers of such a store that answered none of those reads.
+    package var unreadNodes: Set<Int> = []
     /// The answers that didn't fit their requests.
     package var malformedAnswers = 0
     /// Why the load ended before its window did, other than by a request to stop.

@@ -5,6 +5,7 @@ import Locking
 import LoopbackRuntime
 import Measurement
 import ProtocolKit
+import Verification
 
 // Clients turn away from a node that refuses them. So a node that never serves again after a fault fails no operation.
 extension DescribedServers {
@@ -37,8 +38,12 @@ extension DescribedServers {
         var absence: String?
     }
 
-    /// Whether the trial has faults, and its nodes can be asked one by one.
-    private var checksNodes: Bool { layout != nil && endpoints.count > 1 && !request.plan.faults.isEmpty }
+    /// Whether the nodes can be asked one by one, and either faults or the promise call for that.
+    private var checksNodes: Bool {
+        let hasUnloadedReplicas =
+            system.promise == ConsistencyModel.eventual.rawValue && lent?.servers is any ReplicatedServers
+        return layout != nil && endpoints.count > 1 && (!request.plan.faults.isEmpty || hasUnloadedReplicas)
+    }
 
     var lacksNode: Bool { rejoining.value.absence != nil }
 

@@ -28,17 +28,17 @@ extension DescribedServers {
         do {
             let found = try replicateMark(on: replicated, patience, control).found
             if let server = firstRunningServer(lackingMarkIn: found, control) {
-                return "after the faults, a write to the primary couldn't be read at \(server) within the start-timeout"
+                return "after the load, a write to the primary couldn't be read at \(server) within the start-timeout"
             }
         } catch {
-            return "after the faults, the driver's primary took no write (\(error))"
+            return "after the load, the driver's primary took no write (\(error))"
         }
         let found = replicated.read(mark: mark, control)
         // If the primary has lost its data, the history decides.
         guard found.values.contains(true), let server = firstRunningServer(lackingMarkIn: found, control) else {
             return nil
         }
-        return "after the faults, \(server) lacked an older write that others still had"
+        return "after the load, \(server) lacked an older write that others still had"
     }
 
     /// Writes marks until one can be read at every running server, or the time is over. Returns the last one.
