@@ -9,11 +9,14 @@ final class QuietProbe {
     private static let leastPause = UInt64.milliseconds(20)
     private static let longestPause = UInt64.milliseconds(200)
     private static let longestAttempt = UInt64.milliseconds(500)
+    private static let usualAttempt = UInt64.milliseconds(125)
 
     private let load: TrialLoad
     private let nodes: Int
     private let interruption: Interruption
     private var nextClient = 0
+    /// How long the latest grant and its release took.
+    private var latency: UInt64 = 0
 
     init(of load: TrialLoad, nodes: Int, _ interruption: Interruption) {
         self.load = load
@@ -24,8 +27,12 @@ final class QuietProbe {
     func isServed(by client: Int, within nanoseconds: UInt64) -> Bool {
         load.ask(.probeLock(client: client), parts: 1)
         let patience = interruption.patience(nanoseconds: nanoseconds)
+        let start = MonotonicClock.now()
         repeat {
-            if let isServed = load.status().isProbeServed { return isServed }
+            if let isServed = load.status().isProbeServed {
+                if isServed { latency = MonotonicClock.now() - start }
+                return isServed
+            }
             Pause.milliseconds(1)
         } while !patience.isOver
         return false
@@ -45,7 +52,8 @@ final class QuietProbe {
         // With several nodes, another command than in the window may strike the leader.
         if nodes == 1 { pause(until: min(end, MonotonicClock.now() + outage.delayNanoseconds)) }
         let longest = max(Self.leastPause, min(Self.longestPause, outage.nanoseconds / 5))
-        let attempt = min(Self.longestAttempt, outage.nanoseconds / 6)
+        // Held locks may have stretched the window's outage far beyond the election that caused it.
+        let attempt = min(Self.longestAttempt, outage.nanoseconds / 6, max(Self.usualAttempt, 8 * latency))
         var gap = Self.leastPause
         while isWaiting(), !isOver(end) {
             pause(until: min(end, MonotonicClock.now() + gap))
