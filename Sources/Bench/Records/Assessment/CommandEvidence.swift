@@ -1,3 +1,5 @@
+import ProtocolKit
+
 /// What a trial has seen of one of the user's commands.
 package struct CommandObservation: Sendable {
     /// When it ran, from the window's start. It ends at `.max` if it was still running.
@@ -26,6 +28,8 @@ package struct CommandObservation: Sendable {
 /// only if they are unusual, and begin while a command runs or just after.
 struct CommandEvidence {
     private static let leastOutageNanoseconds = UInt64.milliseconds(200)
+    /// How long another fault may take to show, or to wear off.
+    private static let afterglowNanoseconds = UInt64.seconds(1)
 
     private let record: TrialRecord
     private let commands: [CommandObservation]
@@ -47,16 +51,32 @@ struct CommandEvidence {
     private var hasLeftMember: Bool { (1..<max(1, record.plan.nodes)).contains(disconnectedServers.count) }
 
     private var disconnectedServers: Set<String> {
-        let errors = commands.flatMap { $0.new(among: $0.promptErrors) }
+        let errors = commands.flatMap { ownErrors(of: $0, among: $0.promptErrors) }
         let least: UInt64 = record.plan.clients >= 2 * record.plan.nodes ? 2 : 1
         return Set(errors.filter { $0.text.lowercased().contains("connection") && $0.count >= least }.map(\.server))
+    }
+
+    /// Leaves out those of nodes that another fault has struck, unless that had ended well before the command.
+    private func ownErrors(of command: CommandObservation, among errors: [ServerErrorRecord]) -> [ServerErrorRecord] {
+        let start = command.span.lowerBound
+        var struck: Set<NodeID> = []
+        for fault in record.faults where fault.afterNanoseconds <= start {
+            guard let form = fault.form else { continue }
+            if !form.isEnding {
+                struck.formUnion(form.nodes)
+            } else if fault.afterNanoseconds + Self.afterglowNanoseconds < start {
+                struck = form == .heal ? [] : struck.subtracting(form.nodes)
+            }
+        }
+        let names = struck.map { "node \($0)" }
+        return command.new(among: errors).filter { !names.contains($0.server) }
     }
 
     private var hasLostServer: Bool {
         if record.disruptions?.losses != nil || record.incidents?.contains(where: { $0.end != nil }) == true {
             return true
         }
-        let errors = commands.flatMap { $0.new(among: $0.laterErrors) }
+        let errors = commands.flatMap { ownErrors(of: $0, among: $0.laterErrors) }
         return errors.contains { $0.text.lowercased().contains("connection refused") }
     }
 
@@ -105,7 +125,9 @@ struct CommandEvidence {
         let others = record.faults.filter { $0.form?.isEnding == false }.map(\.afterNanoseconds)
         return commands.map(\.span).contains { span in
             guard outage.toNanoseconds > span.lowerBound, from + lead >= span.lowerBound else { return false }
-            let hasOtherCause = others.contains { (span.lowerBound...from + lead).contains($0) }
+            let hasOtherCause = others.contains {
+                $0 + Self.afterglowNanoseconds >= span.lowerBound && $0 <= from + lead
+            }
             return from - min(from, grace) <= span.upperBound && !hasOtherCause
         }
     }

@@ -50,6 +50,16 @@ struct UnnoticedCommandTests {
         #expect(isMissed(try drill(failing: [1_400..<2_500], beside: ["1400ms kill 0", "2500ms restart 0"])))
     }
 
+    @Test("nor do the outage and the errors of a kill just before", arguments: ["node 0", "node 1"])
+    func earlierKill(refusing server: String) throws {
+        var seen = try ObservedTrial.observations(faults: ["950ms kill 0", "1s run: true", "2s restart 0"]) { _, time in
+            (950..<2_000).contains(time) ? .failed(.rejected) : .answered
+        }
+        seen.load?.commands = [CommandObservation(span: .seconds(1)..<(.milliseconds(1_010)))]
+        seen.load?.commands[0].laterErrors = [error("(Connection refused)", at: server)]
+        #expect(isMissed(seen) == (server == "node 0"))
+    }
+
     @Test(
         "a server that begins to refuse connections counts, and one that closes them later doesn't",
         arguments: [
