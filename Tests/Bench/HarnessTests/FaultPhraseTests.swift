@@ -55,6 +55,7 @@ struct FaultPhraseTests {
         "a near miss gets advice that works",
         arguments: [
             ("kill leader at 2s for 1s", "'2s kill leader for 1s'"), ("1s pause leader 2s", "'for 2s'"),
+            ("kill leader after 1s", "'1s kill leader'"), ("1s kill leader, 3s restart", "its own --fault"),
             ("2 kill 1", "'2s kill 1'"), ("20ms: kill 1", "'20ms kill 1'"),
             ("1s partition clients|servers", "'partition c0,c1|rest'"), ("1s kill majority", "'0,1'"),
             ("1s partition clients|rest", "'partition c0,c1|rest'"),

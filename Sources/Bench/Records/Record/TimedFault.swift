@@ -41,10 +41,13 @@ public struct TimedFault: Sendable, Hashable, Codable {
             self.cue = cue
             return
         }
+        try Self.refuseSecondFault(in: text)
         let parts = text.dropFirst(text.hasPrefix("@") ? 1 : 0).split(separator: " ", maxSplits: 1)
         guard parts.count == 2, let time = Quantity.duration(String(parts[0])) else {
             var words = text.split(separator: " ")
-            if let at = words.dropLast().firstIndex(of: "at"), Quantity.duration(String(words[at + 1])) != nil {
+            if let at = words.dropLast().firstIndex(where: { $0 == "at" || $0 == "after" }),
+                Quantity.duration(String(words[at + 1])) != nil
+            {
                 let time = words.remove(at: at + 1)
                 words.remove(at: at)
                 throw FaultTextError(text, "its time comes first, as in '\(time) \(words.joined(separator: " "))'")
@@ -63,6 +66,15 @@ public struct TimedFault: Sendable, Hashable, Codable {
         afterNanoseconds = time
         parsedText = Parsed(String(parts[1]))
         if command == nil { _ = try fault(leader: NodeID(0)) }
+    }
+
+    /// A time after a comma begins another fault.
+    private static func refuseSecondFault(in text: String) throws(FaultTextError) {
+        guard !text.contains("run:") else { return }
+        let later = text.split(separator: ",").dropFirst().map { $0.split(separator: " ") }
+        guard later.contains(where: { $0.count > 1 && $0[0].last == "s" && Quantity.duration(String($0[0])) != nil })
+        else { return }
+        throw FaultTextError(text, "give each fault its own --fault")
     }
 
     /// Turns `2 s` and `2 seconds` into `2s`, except in a command.
