@@ -150,14 +150,18 @@ struct Evidence {
         }
         let service = ServiceAfterFaults(block, record)
         if service?.unservedKinds.contains(kind) == true {
-            let staysOff = record.plan.faults.last?.cutsPower == true
-            return "no \(kind) succeeded after '\(last.fault)'"
-                + (staysOff ? "; add 'for 1s' to that fault, so that power returns" : "")
+            return "no \(kind) succeeded after '\(last.fault)'" + adviceOnLastFault
         }
         if service?.hasLastingFailures == true, record.partialOutage != nil {
             return "some operations kept failing after '\(last.fault)'"
         }
-        return "the service of \(kind) didn't come back after '\(last.fault)'"
+        return "the service of \(kind) didn't come back after '\(last.fault)'" + adviceOnLastFault
+    }
+
+    private var adviceOnLastFault: String {
+        let advice = "; add 'for 1s' to that fault, so that "
+        if record.plan.faults.last?.cutsPower == true { return advice + "power returns" }
+        return block.load?.deadNodes == record.plan.nodes ? advice + "the nodes restart" : ""
     }
 
     /// A server that forgets its locks shows that only if one is held when the fault strikes.

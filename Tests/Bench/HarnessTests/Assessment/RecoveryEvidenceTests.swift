@@ -44,6 +44,18 @@ struct RecoveryEvidenceTests {
         #expect(seen.passes)
     }
 
+    @Test("only a kill of all nodes gets the advice to restart them", arguments: [0, 1])
+    func advice(survivors: Int) throws {
+        var seen = try ObservedTrial.observations(faults: ["1s kill 0"]) { _, time in
+            time < 1_000 ? .answered : .failed(.rejected)
+        }
+        seen.measured.plan.systemFile = "mine.yaml"
+        seen.load?.isShortOfNodes = true
+        seen.load?.deadNodes = seen.measured.plan.nodes - survivors
+        let reason = try #require(seen.assessed.verdict.reason)
+        #expect(reason.hasSuffix("so that the nodes restart") == (survivors == 0))
+    }
+
     @Test("one of our algorithms has no verdict either if it doesn't serve after its restart")
     func ownAlgorithm() throws {
         var seen = try ObservedTrial.refusingWrites(1_000..<4_000)
