@@ -99,7 +99,8 @@ final class Drill {
     /// longer for their answer than the first command did.
     private func leader(for command: String) -> SeenLeader? {
         if let cluster {
-            guard let node = cluster.leader(among: Array(cluster.addresses.indices)) else { return nil }
+            let all = Array(cluster.addresses.indices)
+            guard let node = all.count == 1 ? NodeID(0) : cluster.leader(among: all) else { return nil }
             let address = cluster.addresses[Int(node.rawValue)]
             return SeenLeader(identity: "\(node)", address: (address.host, address.port), name: "\(node)")
         }

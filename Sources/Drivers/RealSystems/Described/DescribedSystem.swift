@@ -172,6 +172,10 @@ extension SystemSetup {
         {
             return "its driver can't tell who leads, so '\(named.text)' needs leader: in the file, or a node's number"
         }
+        let findsLeader = file.leader != nil || (hasLeader(among: plan.nodes) && lender?.showsAnyLeader != false)
+        if plan.connect.isEmpty, plan.nodes > 1, !findsLeader, plan.faults.contains(where: \.usesLeaderVariables) {
+            return "a command that names the leader needs leader: in the file"
+        }
         if let lender { return plan.connect.isEmpty ? nil : lender.configured.objection(to: plan) }
         if plan.isDrill, plan.faults.contains(where: \.usesLeaderVariables) {
             return "under --connect, only a built-in client tells a command the leader; let your command find it"

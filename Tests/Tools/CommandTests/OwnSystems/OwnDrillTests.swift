@@ -107,6 +107,13 @@ struct OwnDrillTests {
         run.result.expect(status: 64, error: "let your command find it")
     }
 
+    @Test("among several nodes, a command gets the leader only from the file", arguments: [1, 3])
+    func leaderOfOwnNodes(nodes: Int) async throws {
+        let text = "service: key-value\nnodes: \(nodes)\nstart: ./serve\nclient: redis"
+        let run = try await OwnSystem.run(text, "--fault '1s run: ./stop $COORDBENCH_LEADER' --dry-run")
+        #expect(run.result.testDescription.contains("needs leader: in the file") == (nodes > 1))
+    }
+
     @Test("a run without a drill refuses the flag")
     func idleFlag() async throws {
         let run = try await OwnSystem.run(
