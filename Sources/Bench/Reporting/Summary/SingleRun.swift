@@ -91,6 +91,15 @@ struct SingleRun {
 
     private var partialOutage: OutageRecord? { FirstFault(record)?.outage == nil ? nil : record.partialOutage }
 
+    /// The outage of all operations, if ``partialOutage`` is only longer because it was followed beyond the window.
+    private var outageAtWindowEnd: OutageRecord? {
+        guard let partial = partialOutage, partial.toNanoseconds > record.windowNanoseconds else { return nil }
+        return (record.sides.first ?? []).flatMap { $0.outages ?? [] }.first {
+            $0.kind == nil && $0.end == .window
+                && $0.fromNanoseconds <= partial.fromNanoseconds + OutageRecord.noteworthyNanoseconds
+        }
+    }
+
     /// Says which operations had the longest outage, if others were served in it.
     private var kindOfOutage: String? {
         let outages = (record.sides.first ?? []).flatMap { $0.outages ?? [] }
@@ -99,6 +108,9 @@ struct SingleRun {
         let silence =
             whole > OutageRecord.noteworthyNanoseconds
             ? " The longest time without any service was \(HumanUnits.duration(Double(whole)))." : ""
+        if let rest = outageAtWindowEnd {
+            return "The window ended \(HumanUnits.duration(Double(rest.nanoseconds))) into that outage."
+        }
         if let partial = partialOutage {
             let fate = partial.hasFailures ? "failed or waited" : "got no answer"
             return "Those operations \(fate) while others succeeded." + silence
@@ -123,7 +135,9 @@ struct SingleRun {
             ? "on the side of the rest, " : "on the side with most nodes, "
         let clauses = figures.compactMap { figure in
             let side = figure.title == Figure.worstOutage.title && Figure.minorityOutage.isShown(for: [row]) ? main : ""
-            let scope = figure.title == Figure.worstOutage.title && partialOutage != nil ? " for some operations" : ""
+            let scope =
+                figure.title == Figure.worstOutage.title && partialOutage != nil && outageAtWindowEnd == nil
+                ? " for some operations" : ""
             return figure.reading(of: row).map { "\(side)\(figure.noun)\(scope) was \($0.words)" }
         }
         let story = event + FirstFault.sequel(in: [row])

@@ -131,6 +131,17 @@ struct SummaryTests {
         #expect(unended.boards[0].conclusion.contains("went on") == false)
     }
 
+    @Test("an outage that outlasts the window isn't called one of only some operations")
+    func outageBeyondWindow() throws {
+        var record = try TrialRecord.made("mine", subject: .external).struck(
+            "kill 0", as: "kill 0", role: nil, outage: 300_000_000)
+        record.availability[0].outages = [OutageRecord(700_000_000..<1_000_000_000, end: .window, hasFailures: true)]
+        let whole = OutageRecord(700_000_000..<4_000_000_000, hasFailures: true)
+        record.disruptions = DisruptionRecord(outages: [], partialOutages: [whole], leaders: [], inDoubt: 0)
+        let text = try #require(RunSummary([record].results).single).findings.map(\.text).joined(separator: " ")
+        #expect(text.contains("The window ended 300 ms into that outage.") && !text.contains("some operations"))
+    }
+
     @Test("a scenario's question is the title, and its answer the first figure")
     func question() {
         let records = ["raft", "zab"].map { name in
