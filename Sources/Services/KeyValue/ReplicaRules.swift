@@ -43,11 +43,11 @@ struct ReplicaRules {
         return faults.crashes.contains { crash in
             guard crash.span.upperBound >= write.invokedNanoseconds else { return false }
             guard node == nil || node == crash.node else {
-                return crash.span.lowerBound <= answered + Self.copyNanoseconds
+                return crash.span.lowerBound <= answered + Self.copyNanoseconds + faults.delayNanoseconds
             }
             let mayBeSlow = leavesValue || (node != nil && isAlone(crash))
             let calm = mayBeSlow ? Self.spreadNanoseconds : Self.copyNanoseconds
-            return !faults.hasCalm(of: calm, from: answered, to: crash.span.lowerBound)
+            return !faults.hasCalm(of: calm, from: answered, to: crash.span.lowerBound, at: node)
         }
     }
 

@@ -10,40 +10,54 @@ struct Strike {
 }
 
 extension FaultTimes {
-    /// A cut or a pause that no other fault ends lasts for ever.
+    /// A cut or a pause that no other fault ends lasts for ever. A node that stays dead disturbs until the last strike.
     ///
     /// - Parameter seenCrashes: those that commands may have caused.
-    init(of strikes: [Strike], seenCrashes: [Crash] = []) {
+    init(of strikes: [Strike], nodes: Int, seenCrashes: [Crash] = []) {
         self.init(crashes: seenCrashes, firstCommand: strikes.first { $0.fault == nil }?.time)
-        var inForce = FaultsInForce()
-        var since: UInt64?
-        var unclear: [UInt64] = []
-        for strike in strikes {
-            guard let fault = strike.fault else { continue }
-            if let node = fault.killedNode {
+        var inForce = FaultsInForce(nodes: nodes)
+        for (place, strike) in strikes.enumerated() {
+            if let node = strike.fault?.killedNode {
                 crashes.append(Crash(of: Int(node.rawValue), in: strike.time...(strike.deathTime ?? strike.time)))
             }
-            if !inForce.follow(fault) { unclear.append(strike.time) }
-            let start = since ?? strike.time
-            since = inForce.isEmpty ? nil : start
-            if inForce.isEmpty { disturbances.append(start...strike.time) }
+            if case .delay(_, _, let nanoseconds)? = strike.fault {
+                delayNanoseconds = max(delayNanoseconds, nanoseconds)
+            }
+            if let fault = strike.fault { inForce.follow(fault) }
+            let next = strikes.dropFirst(place + 1).first?.time
+            if inForce.isDisturbed {
+                disturbances.append(strike.time...(next ?? (inForce.hindersLiveNodes ? .max : strike.time)))
+            }
+            for node in inForce.all where inForce.isIsolated(node) {
+                isolations[Int(node.rawValue), default: []].append(strike.time...(next ?? .max))
+            }
         }
-        let end = inForce.isCut || !inForce.paused.isEmpty ? .max : strikes.last?.time ?? 0
-        if let since { disturbances.append(since...end) }
-        if let first = unclear.first { disturbances.append(first...end) }
-        disturbances.sort { $0.lowerBound < $1.lowerBound }
     }
 }
 
 private struct FaultsInForce {
-    var dead: Set<NodeID> = []
-    var paused: Set<NodeID> = []
-    var isCut = false
+    let all: [NodeID]
+    private var dead: Set<NodeID> = []
+    private var paused: Set<NodeID> = []
+    /// The named side of the partition.
+    private var side: Set<NodeID> = []
+    /// The pairs with a cut in one direction, which stops their connections too.
+    private var cuts: Set<Set<NodeID>> = []
 
-    var isEmpty: Bool { dead.isEmpty && paused.isEmpty && !isCut }
+    init(nodes: Int) { all = (0..<nodes).map { NodeID(UInt32($0)) } }
 
-    /// Returns false for a fault of which it isn't known how long it hinders the replicas.
-    mutating func follow(_ fault: Fault) -> Bool {
+    var isDisturbed: Bool { !dead.isEmpty || hindersLiveNodes }
+    var hindersLiveNodes: Bool { !paused.isEmpty || !side.isEmpty || !cuts.isEmpty }
+
+    func isIsolated(_ node: NodeID) -> Bool {
+        let running = all.filter { !dead.contains($0) && !paused.contains($0) }
+        guard running.contains(node) else { return true }
+        return !running.contains {
+            $0 != node && side.contains($0) == side.contains(node) && !cuts.contains([$0, node])
+        }
+    }
+
+    mutating func follow(_ fault: Fault) {
         switch fault {
         case .kill(let node), .killAt(let node, _), .wipe(let node):
             dead.insert(node)
@@ -51,10 +65,14 @@ private struct FaultsInForce {
         case .restart(let node): dead.remove(node)
         case .pause(let node): paused.insert(node)
         case .resume(let node): paused.remove(node)
-        case .heal: isCut = false
-        case _ where fault.isCut: isCut = true
-        default: return false
+        case .partition(let nodes, _):
+            side = Set(nodes)
+            cuts = []
+        case .oneWay(let from, let to): cuts.formUnion(from.flatMap { sender in to.map { [sender, $0] } })
+        case .heal:
+            side = []
+            cuts = []
+        default: break
         }
-        return true
     }
 }

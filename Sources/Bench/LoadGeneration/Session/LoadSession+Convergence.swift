@@ -42,7 +42,7 @@ extension LoadSession {
     }
 
     private func compareReplicas(since start: UInt64, until deadline: UInt64) {
-        let faults = FaultTimes(of: strikes, seenCrashes: stakes?.seenCrashes ?? [])
+        let faults = FaultTimes(of: strikes, nodes: plan.nodes, seenCrashes: stakes?.seenCrashes ?? [])
         let found = withConvergingJudge {
             $0.divergence(
                 ofReadsSince: start, faults: faults, receipts: stakes?.receipts ?? [], isReplicated: plan.nodes > 1)

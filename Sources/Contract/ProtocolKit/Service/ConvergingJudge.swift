@@ -43,11 +43,15 @@ package struct FaultTimes: Sendable, Equatable {
         }
     }
 
-    /// In the order of their starts.
+    /// When a node was dead or paused, or a link was cut. They are in order, and don't overlap.
     package var disturbances: [ClosedRange<UInt64>]
+    /// The same for each node's times without any peer that it could reach.
+    package var isolations: [Int: [ClosedRange<UInt64>]] = [:]
     package var crashes: [Crash]
     /// When the first of the user's commands began. From then on, links may be cut without a sign.
     package var firstCommand: UInt64?
+    /// The longest delay that a fault has given a link.
+    package var delayNanoseconds: UInt64 = 0
 
     package init(disturbances: [ClosedRange<UInt64>] = [], crashes: [Crash] = [], firstCommand: UInt64? = nil) {
         self.disturbances = disturbances
@@ -55,13 +59,14 @@ package struct FaultTimes: Sendable, Equatable {
         self.firstCommand = firstCommand
     }
 
-    /// Whether there is a stretch of more than some length between two times in which no fault was in force.
-    package func hasCalm(of nanoseconds: UInt64, from start: UInt64, to end: UInt64) -> Bool {
-        var since = start
-        for span in disturbances where span.lowerBound < end {
-            if span.lowerBound > since, span.lowerBound - since > nanoseconds { return true }
-            since = max(since, span.upperBound)
-        }
-        return end > since && end - since > nanoseconds
+    /// Whether a write has had more than some time to spread between two moments.
+    ///
+    /// - Parameter node: the one from which it had to reach any peer; nil if it had to reach all.
+    package func hasCalm(of nanoseconds: UInt64, from start: UInt64, to end: UInt64, at node: Int? = nil) -> Bool {
+        guard start < end else { return false }
+        let spans = node.map { isolations[$0] ?? [] } ?? disturbances
+        let lost = spans.map { $0.clamped(to: start...end) }.reduce(0) { $0 + ($1.upperBound - $1.lowerBound) }
+        // An exchange between replicas may need a connection, a question and the data.
+        return end - start - lost > nanoseconds + 6 * delayNanoseconds
     }
 }

@@ -9,31 +9,54 @@ struct FaultTimesTests {
     private let b = NodeID(1)
 
     private func times(_ faults: [Fault?]) -> FaultTimes {
-        FaultTimes(of: faults.enumerated().map { Strike(time: UInt64($0 + 1), fault: $1) })
+        FaultTimes(of: faults.enumerated().map { Strike(time: UInt64($0 + 1), fault: $1) }, nodes: 3)
     }
 
     @Test("there is calm between two faults, and only a kill is a crash")
     func calm() {
         let both = times([.kill(a), .kill(b), .restart(a), .restart(b), .pause(a), .resume(a)])
-        #expect(both.disturbances == [1...4, 5...6])
+        #expect(both.disturbances == [1...2, 2...3, 3...4, 5...6])
         #expect(both.crashes == [.init(of: 0, in: 1...1), .init(of: 1, in: 2...2)])
     }
 
     @Test("a cut that stays lasts for ever, and a node that stays dead disturbs no longer")
     func open() {
-        #expect(times([.partition([a], clients: [])]) == FaultTimes(disturbances: [1...UInt64.max]))
+        #expect(times([.partition([a], clients: [])]).disturbances == [1...UInt64.max])
         #expect(times([.kill(a)]).disturbances == [1...1])
     }
 
-    @Test("a command, a slow disk and a client's fault are no crashes")
+    @Test("a command, a slow disk and a client's fault hinder nothing")
     func others() {
         #expect(times([nil]) == FaultTimes(firstCommand: 1))
-        #expect(times([.slowDisk(a, factor: 2), .client(0, .kill)]).crashes.isEmpty)
+        #expect(times([.slowDisk(a, factor: 2), .client(0, .kill)]) == FaultTimes())
+    }
+
+    @Test("short stretches of calm add up")
+    func sum() {
+        let faults = FaultTimes(disturbances: [10...20, 30...40, 50...UInt64.max])
+        #expect(faults.hasCalm(of: 24, from: 5, to: 60))
+        #expect(!faults.hasCalm(of: 25, from: 5, to: 60))
+    }
+
+    @Test("a node can pass its writes on as long as it reaches one peer")
+    func isolation() {
+        let faults = times([.partition([a], clients: []), .pause(b), .heal])
+        #expect(faults.isolations == [0: [1...2, 2...3], 1: [2...3, 3...UInt64.max], 2: [2...3]])
+        #expect(faults.hasCalm(of: 7, from: 1, to: 10, at: 2))
+        #expect(!faults.hasCalm(of: 0, from: 1, to: 10))
+        #expect(times([.oneWay(from: [a], to: [b, NodeID(2)])]).isolations == [0: [1...UInt64.max]])
+    }
+
+    @Test("a delay that stays only lengthens the time that a write needs")
+    func delay() {
+        let faults = times([.delay(from: a, to: b, nanoseconds: 5)])
+        #expect(faults.hasCalm(of: 100, from: 1, to: 200))
+        #expect(!faults.hasCalm(of: 100, from: 1, to: 120))
     }
 
     @Test("a loss of power lasts until its node is dead")
     func slowDeath() throws {
         let strike = Strike(time: 1, fault: try Fault(parsing: "power-off 1"), deathTime: 9)
-        #expect(FaultTimes(of: [strike]).crashes == [.init(of: 1, in: 1...9)])
+        #expect(FaultTimes(of: [strike], nodes: 3).crashes == [.init(of: 1, in: 1...9)])
     }
 }
