@@ -59,8 +59,8 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
     var hasFinalReads = false
     /// How the replicas of an eventually consistent store differed from its writes at the last look.
     var divergence: String?
-    /// The nodes that answered no read in that look.
-    var unreadNodes: Set<Int> = []
+    /// Nil unless they are several nodes from a system file.
+    var replicaReads: ReplicaReads?
     /// Whether each key or lock has been tried once more after the faults, and whether one of them stayed stuck.
     var hasRewritten = false
     var lacksRewrites = false

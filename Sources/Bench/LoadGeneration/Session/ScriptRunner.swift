@@ -14,6 +14,8 @@ final class ScriptRunner {
         case finalReads
         /// The judge sees the final state.
         case epilogue
+        /// One client sends some of the epilogue's reads, given by their places.
+        case replicaReads([Int], client: Int)
         /// Refused operations are sent again, if the judge doubts the refusals.
         case secondTries(wave: Int, isEnding: Bool)
         /// Each key is written once more after faults.

@@ -272,11 +272,20 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         if session.phase == .prologue, !ending.hasFailed { session.load.mayHaveWritten = true }
         session.scripts.ended(id, ending, at: now) { place, sent in
             let note = ProvidedService.note(of: scripted[place])
-            if case .answered(let result) = completion {
-                noteReach(of: place, result)
-                if part == .epilogue { session.noteFinalRead(at: answerSource.node) }
-            }
+            if case .answered(let result) = completion { noteReach(of: place, result) }
+            noteReplicaRead(at: place, ending, in: session)
             recordBesideLoad(client: client(ofScripted: place), note, completion, sent: sent, now, in: session)
+        }
+    }
+
+    private func noteReplicaRead(at place: Int, _ ending: Ending, in session: LoadSession) {
+        var key = place
+        if case .replicaReads(let places, _) = part { key = places[place] } else if part != .epilogue { return }
+        switch ending {
+        case .answered, .declined:
+            let node = answerSource.node == AnswerLog.unknown ? nil : Int(answerSource.node)
+            session.replicaReads?.noteAnswer(to: key, by: node)
+        case .failed(let error), .indeterminate(let error): session.replicaReads?.noteFailure(of: key, error)
         }
     }
 
@@ -321,6 +330,13 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         mustReadAllKeys && readsWritesOfBlackout ? ProvidedService.Source.pins(options: plan.workload) : []
     }
 
+    /// - Parameter places: nil for all.
+    private func epilogue(at places: [Int]?) -> [Operation] {
+        let staked = (stakedWrites?.placed ?? []).map { $0.read }
+        let all = staked + readsAfterBlackout + ProvidedService.Source.epilogue(options: plan.workload)
+        return places?.map { all[$0] } ?? all
+    }
+
     func prepare(_ part: ScriptRunner.Part) -> Int {
         let staked = stakedWrites?.placed ?? []
         self.part = part
@@ -330,8 +346,8 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
             case .prologue: staked.map { $0.write } + ProvidedService.Source.prologue(options: plan.workload)
             case .pins: ProvidedService.Source.pins(options: plan.workload)
             case .finalReads: ProvidedService.Source.finalReads(of: places.lazy.map { self.work[Int($0)].source })
-            case .epilogue:
-                staked.map { $0.read } + readsAfterBlackout + ProvidedService.Source.epilogue(options: plan.workload)
+            case .epilogue: epilogue(at: nil)
+            case .replicaReads(let places, _): epilogue(at: places)
             case .secondTries(let wave, let isEnding): secondTries(inWave: wave, isEnding: isEnding)
             case .rewrites, .readsBack: side?.readsBack ?? []
             }
@@ -384,6 +400,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
 
     private func client(ofScripted place: Int) -> Int {
         if case .secondTries(let wave, _) = part, let rivals { return rivals.number(at: place, inWave: wave) }
+        if case .replicaReads(_, let client) = part { return client }
         guard let replicaPass else { return place % clients.count }
         // The client after the last one must have the next node too.
         let count = clients.count < plan.nodes ? clients.count : clients.count / plan.nodes * plan.nodes

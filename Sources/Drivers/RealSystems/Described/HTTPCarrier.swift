@@ -131,8 +131,10 @@ final class HTTPCarrier: Carrier {
                 return connection.refuse(work, isNotDone ? .notDone(.noLeader, text) : .unknown(.rejected, text))
             }
             redirects += 1
-            guard redirects <= HTTPCarrier.mostRedirects, !carrier.seat.isCut(from: target.node) else {
-                return connection.refuse(work, .notDone(.noLeader, "its redirects lead to no node that serves"))
+            let isCut = carrier.seat.isCut(from: target.node)
+            guard redirects <= HTTPCarrier.mostRedirects, !isCut else {
+                return connection.refuse(
+                    work, .notDone(isCut ? .unreachable : .noLeader, "its redirects lead to no node that serves"))
             }
             (path, work.mayHaveEffect) = (target.path ?? path, false)
             carrier.choice.follow(redirectTo: target.node, forRead: request.isRead)

@@ -61,6 +61,7 @@ struct ReplicaRecoveryTests {
             3,
             of: [
                 ("no-repair", cut, "the nodes disagreed"),
+                ("shedding", crash, "the nodes disagreed|node 0 kept failing"),
                 ("no-deletes", blackout, "lacked an acknowledged write"),
                 ("new-keys-only", crash, "the nodes disagreed"),
                 ("no-tombstones", crash, "the nodes disagreed"),

@@ -4,6 +4,7 @@ $FLAW is one of these:
     none
     no-log         still sound: a crash loses what the replica hasn't sent, which it does every 0.3 s
     no-repair      a write that a replica has missed is never sent again
+    shedding       the same, and a restarted replica refuses the reads of keys that it lacks
     new-keys-only  only the first write of a key is sent again
     no-tombstones  a delete is never sent again
     old-tombstones a delete is forgotten after 1 s
@@ -62,7 +63,7 @@ def is_sent_again(key):
         return key not in overwritten
     if FLAW == "no-tombstones":
         return values[key][1] != ""
-    return FLAW != "no-repair"
+    return FLAW not in ("no-repair", "shedding")
 
 
 def drop_old_tombstones():
@@ -106,6 +107,8 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_GET(self):
         if FLAW.endswith("no-rejoin") and is_restarted:
+            return self.answer(503)
+        if FLAW == "shedding" and is_restarted and self.path not in values and re.search(r"k\d+$", self.path):
             return self.answer(503)
         if FLAW == "slow-no-rejoin" and os.environ["ID"] == "0" and re.search(r"p[5-9]\d$", self.path):
             time.sleep(1.2)
