@@ -281,7 +281,9 @@ extension ClusterTrial {
         seen.load?.pinsClients = deployment.abilities.pinsClients
         let served = load.goOn(untilServed: waiting ? seen.neededAnswers : [:], environment.interruption)
         seen.load?.servedInOvertime = served
-        seen.load?.overtimeNanoseconds = MonotonicClock.now() - windowEnd
+        // The wait for a late command lies between the two.
+        let end = plan.hasCommands ? min(windowEnd, seen.windowStart + seen.measured.windowNanoseconds) : windowEnd
+        seen.load?.overtimeNanoseconds = MonotonicClock.now() - end
         if waiting { repeatLosses() }
         load.finish(insisting: waiting && seen.needsFinalReads, environment.interruption)
         let status = load.status()
