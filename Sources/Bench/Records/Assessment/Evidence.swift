@@ -18,7 +18,7 @@ struct Evidence {
         guard let load = block.load else { return "the load gave no report" }
         guard let servers = block.servers else { return "the servers weren't examined" }
         let gaps = [
-            doubt(aboutMalformedAnswers: load.malformedAnswers), unreadWrites(load), blindSpot, lostNode,
+            doubt(aboutMalformedAnswers: load.malformedAnswers), stoppedNode, unreadWrites(load), blindSpot, lostNode,
             uncheckedFaults, missedFault, failedQuietRepeat, failedLoss(load), idlePowerLoss(load, servers),
             unansweredKind(load), longLease(load), unfreedLock(load), lostService, unstakedFault(load),
             unstakedLoss(load), load.divergence, unreadReplica(load, servers), stuckKey(load), shortLease(load),
@@ -140,6 +140,14 @@ struct Evidence {
     private var lostNode: String? {
         guard record.plan.isUsersOwn else { return nil }
         return record.incidents?.first { $0.end != nil }.map { "node \($0.node) ended without a fault" }
+    }
+
+    private var stoppedNode: String? {
+        guard record.plan.hasCommands, record.plan.subject.startsNodes else { return nil }
+        guard record.plan.isUsersOwn, let node = record.incidents?.first(where: { $0.end != nil })?.node else {
+            return nil
+        }
+        return "node \(node) ended and stayed down; if your command has stopped it, add a later fault 'restart \(node)'"
     }
 
     private var lostService: String? {

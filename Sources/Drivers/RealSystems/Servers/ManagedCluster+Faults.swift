@@ -27,6 +27,13 @@ extension ManagedCluster {
         throw DeploymentError("the port of node \(member) stayed open, \(Self.strangeServer)")
     }
 
+    /// Treats a member that has ended as killed, because a user's command was meant to stop it.
+    func acceptEnd(of member: Int) {
+        guard incidents().contains(where: { $0.node == member }) else { return }
+        kill(member)
+        power?.gate.update { $0.noteDeath(of: member) }
+    }
+
     /// Pauses a member, and throws unless that has silenced it.
     private func pause(_ member: Int) throws {
         let isStopped = send(SIGSTOP, to: member)

@@ -265,6 +265,9 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
 
     func apply(_ fault: Fault) throws {
         if case .heal = fault { leak = leak ?? cluster.value?.leak }
+        if case .restart(let node) = fault, request.plan.hasCommands {
+            (cluster.value as? ManagedCluster)?.acceptEnd(of: Int(node.rawValue))
+        }
         try cluster.value?.apply(fault)
         try servers.note(fault)
     }

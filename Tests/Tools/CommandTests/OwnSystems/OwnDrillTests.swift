@@ -107,6 +107,20 @@ struct OwnDrillTests {
         run.result.expect(status: 64, error: "let your command find it")
     }
 
+    @Test("a fault can restart the node that a command has stopped", .needs("redis-server"))
+    func gracefulRestart() async throws {
+        let text = """
+            service: key-value
+            nodes: 1
+            start: exec redis-server --bind $HOST --port $PORT --dir "$DATA" --appendonly yes --appendfsync always
+            client: redis
+            """
+        let stop = "--fault '200ms run: redis-cli -u redis://$COORDBENCH_ADDRESSES shutdown'"
+        let run = try await OwnSystem.run(
+            text, "--warm-up 0s --rate 200 --duration 4s \(stop) --fault '2500ms restart 0'")
+        #expect(run.records.first?.verdict.isCorrect == true, "\(run.result.testDescription)")
+    }
+
     @Test("among several nodes, a command gets the leader only from the file", arguments: [1, 3])
     func leaderOfOwnNodes(nodes: Int) async throws {
         let text = "service: key-value\nnodes: \(nodes)\nstart: ./serve\nclient: redis"
