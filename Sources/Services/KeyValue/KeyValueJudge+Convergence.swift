@@ -27,14 +27,27 @@ extension KeyValueJudge: ConvergingJudge {
             guard let origin = origins[write.key] else { return true }
             return origin.latestEffect < write.invokedNanoseconds && (!isReplicated || rules.follows(write, origin))
         }
-        let unexplained = lost.filter {
-            !isReplicated || !rules.crashExplains(lossOf: $0, leavesValue: origins[$0.key] != nil)
+        let sightings = Self.sightings(of: lost, in: history)
+        let unexplained = lost.filter { write in
+            let sighting = write.valueLeft.flatMap { sightings[$0] } ?? 0
+            return !isReplicated
+                || !rules.crashExplains(lossOf: write, leavesValue: origins[write.key] != nil, sighting: sighting)
         }
         let count = Set(unexplained.map(\.key)).count
         guard count == 0 else { return "\(count) of \(final.count) keys lacked an acknowledged write" }
         guard rules.failsWholeTest(lost) else { return nil }
         return "each node had lost writes that it took during a fault; "
             + "a later crash may be the cause, so leave more than 2 s between faults"
+    }
+
+    /// When the last read of each written value began. A missing key shows no delete, since the node may be empty.
+    private static func sightings(of writes: [KeyValueOperation], in history: [KeyValueOperation]) -> [UInt64: UInt64] {
+        let values = Set(writes.compactMap(\.valueLeft)).subtracting([ValueIdentity.absent])
+        var times: [UInt64: UInt64] = [:]
+        for read in history where read.kind == .get && read.outcome == .ok && values.contains(read.result) {
+            times[read.result] = max(times[read.result] ?? 0, read.invokedNanoseconds)
+        }
+        return times
     }
 
     /// Whether the load's users have written values, and no read has found one of them.

@@ -36,13 +36,18 @@ struct ReplicaRules {
 
     /// A node's crash may lose what it had acknowledged and not yet spread, and what other nodes had just passed to it.
     ///
-    /// - Parameter leavesValue: whether the key has kept an earlier value.
-    func crashExplains(lossOf write: KeyValueOperation, leavesValue: Bool) -> Bool {
+    /// - Parameters:
+    ///   - leavesValue: whether the key has kept an earlier value.
+    ///   - sighting: when the last read began that found the write; 0 without one. No earlier crash has lost it.
+    func crashExplains(lossOf write: KeyValueOperation, leavesValue: Bool, sighting: UInt64) -> Bool {
         let node = receipt(of: write)?.node
         let answered = write.returnedNanoseconds
-        return faults.crashes.contains { crash in
-            guard crash.span.upperBound >= write.invokedNanoseconds else { return false }
-            guard node == nil || node == crash.node else {
+        let later = faults.crashes.filter { $0.span.upperBound >= write.invokedNanoseconds }
+        // After it has outlasted its own node, any other may have been the one to hold it.
+        let hasMoved = later.contains { $0.node == node && $0.span.upperBound < sighting }
+        return later.contains { crash in
+            guard crash.span.upperBound >= sighting else { return false }
+            guard node == nil || node == crash.node || hasMoved else {
                 return crash.span.lowerBound <= answered + Self.copyNanoseconds + faults.delayNanoseconds
             }
             let mayBeSlow = leavesValue || (node != nil && isAlone(crash))

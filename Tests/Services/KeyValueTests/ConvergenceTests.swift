@@ -118,6 +118,15 @@ struct ConvergenceTests {
         #expect(diverges(history, faults, receipts) == areSeveral)
     }
 
+    @Test("a crash excuses no write that was found after it", arguments: [5_200, 7_000] as [UInt64])
+    func sighting(at milliseconds: UInt64) throws {
+        var history = try judge(secondAt: 5_000, reads: [Self.first])
+        let time = UInt64.milliseconds(milliseconds)
+        let read = KeyValueNote(.get, .register, 0)
+        history.record(client: 2, user: 2, read, .ok, result: Self.second, sent: time, received: time + 10)
+        #expect(diverges(history, crash(of: 1, at: 6_000), [receipt(at: 5_000, node: 1)]) == (milliseconds > 6_000))
+    }
+
     @Test("some node must keep the writes that test a fault, whatever follows", arguments: [1, 2])
     func wholeTest(nodeOfKeptWrite: Int) throws {
         let history = try judge(secondAt: 5_000, reads: [Self.first])

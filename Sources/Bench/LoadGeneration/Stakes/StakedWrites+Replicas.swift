@@ -27,6 +27,8 @@ struct ReplicaStakes<Operation> {
     var watch: NodeWatch?
     /// When the first of the user's commands began.
     var firstCommand = UInt64.max
+    /// The places of the writes between the first and the latest threat that haven't been read since; nil before.
+    var unread: Range<Int>?
     /// How many there have been so far.
     var strikes = 0
     var threats = 0
@@ -52,6 +54,7 @@ extension StakedWrites {
     /// The pause between two old writes of a key. Replicas may order them by a coarse clock.
     private static var tickNanoseconds: UInt64 { .milliseconds(20) }
     private static var leastGapNanoseconds: UInt64 { .milliseconds(100) }
+    private static var readsOfTick: Int { 16 }
     /// The sets of changes, and those of them that ticks leave for tests.
     private static var reserve: (most: Int, least: Int) { (32, 8) }
 
@@ -107,6 +110,7 @@ extension StakedWrites {
     /// Of faults that come together, only the last is tested. It may destroy what was written before it.
     private func testFault(since start: UInt64) {
         replicas.threats += 1
+        replicas.unread = (replicas.unread?.lowerBound ?? placed.count)..<placed.count
         for delay in Self.testDelays {
             probes?.setAlarm(start + delay) { [self, threat = replicas.threats] _ in
                 guard replicas.threats == threat else { return }
@@ -136,9 +140,17 @@ extension StakedWrites {
             writeThroughEachNode(for: .tick) { [self] in
                 let isRipe = replicas.reserve.count > Self.reserve.least && replicas.reserve[0].spreadTime < due
                 if isFirstAnswer, isRipe { makeChanges() }
+                if isFirstAnswer { readBack() }
                 isFirstAnswer = false
             }
         }
+    }
+
+    /// A write that is found after a crash has outlasted it, so that crash can't excuse a later loss.
+    private func readBack() {
+        guard let unread = replicas.unread else { return }
+        replicas.unread = unread.dropFirst(Self.readsOfTick)
+        for place in unread.prefix(Self.readsOfTick) { send(placed[place].read, place) { _ in } }
     }
 
     /// Each strike frees further series, so that the last faults still get some. Empty if there is none at present.
