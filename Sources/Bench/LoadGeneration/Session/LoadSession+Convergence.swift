@@ -22,7 +22,8 @@ extension LoadSession {
             divergence = "not every node was read; use at least \(plan.nodes * plan.generators) clients"
             return end(now)
         }
-        divergence = "the nodes' final states weren't compared"
+        let advice = insistsOnReads ? "" : ", because operations had kept failing; try a longer --duration"
+        divergence = "the nodes' final states weren't compared" + advice
         readReplica(0, since: now, until: now + plan.pace.timeout(Self.convergence.limit))
     }
 
