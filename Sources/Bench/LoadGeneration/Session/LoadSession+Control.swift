@@ -13,7 +13,10 @@ extension LoadSession {
             scripts.run(count: count, mustSucceed: true) { [unowned self] in
                 guard phase == .prologue else { return }
                 failure = $0.map(explained)
-                if failure == nil { enter(.rest, MonotonicClock.now()) } else { end(MonotonicClock.now()) }
+                let now = MonotonicClock.now()
+                guard failure == nil else { return end(now) }
+                guard let pause = stakes?.pauseBeforeLoad, pause > 0 else { return enter(.rest, now) }
+                loop.alarms.set(at: now + pause) { [unowned self] in if phase == .prologue { enter(.rest, $0) } }
             }
         }
     }

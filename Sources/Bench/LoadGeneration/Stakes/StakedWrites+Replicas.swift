@@ -19,6 +19,8 @@ struct ReplicaStakes<Operation> {
 
     /// When the writes from the load's start have had time to reach all replicas; nil without such writes.
     var spreadTime: UInt64?
+    /// The changes of keys that the prologue has written.
+    var firstChanges: [StakedWrite<Operation>] = []
     /// The oldest comes first.
     var reserve: [ChangeSet] = []
     var isFillingReserve = false
@@ -58,6 +60,20 @@ extension StakedWrites {
     /// The sets of changes, and those of them that ticks leave for tests.
     private static var reserve: (most: Int, least: Int) { (32, 8) }
 
+    /// The prologue's writes for keys that change when the load begins.
+    ///
+    /// A recovery may bring an earlier value back. That shows only if each replica has had that value.
+    func prepareFirstChanges() -> [Stake] {
+        guard probes != nil, plan.isFromFile else { return [] }
+        let keys = keysToChange(by: 0)
+        replicas.firstChanges = keys.map(\.change.stake)
+        return keys.map(\.first)
+    }
+
+    var pauseBeforeLoad: UInt64 {
+        replicas.firstChanges.isEmpty ? 0 : ConvergenceTimes.spreadNanoseconds + Self.tickNanoseconds
+    }
+
     /// A crash may cost replicas their recent writes. So a user's store also gets an old one of each kind.
     func placeAtStart(at now: UInt64) {
         guard probes != nil, plan.isFromFile, replicas.spreadTime == nil else { return }
@@ -65,7 +81,7 @@ extension StakedWrites {
         replicas.spreadTime = now + spread
         let noteEnd = { [self] in replicas.spreadTime = min(MonotonicClock.now(), now + .seconds(1)) + spread }
         fillReserve(then: noteEnd)
-        for chain in chainsOfOtherKinds() {
+        for chain in chainsOfOtherKinds() + replicas.firstChanges.map({ [$0] }) {
             write(chain[...], pause: Self.tickNanoseconds) { _ in noteEnd() }
         }
     }
@@ -95,9 +111,8 @@ extension StakedWrites {
         guard probes != nil else { return }
         replicas.strikes += 1
         if fault == nil { replicas.firstCommand = min(replicas.firstCommand, now) }
-        replicas.tickers += 1
         let isRecovery = plan.isFromFile && fault?.isEnding == true && replicas.strikes <= plan.faults.count
-        if ticks || isRecovery { startTicking(at: now) }
+        if ticks || isRecovery { startTicking(at: now) } else { replicas.tickers += 1 }
         switch fault {
         case let kill? where kill.killedNode != nil: replicas.threats += 1
         case .pause?, .partition?, .oneWay?: testFault(since: now)

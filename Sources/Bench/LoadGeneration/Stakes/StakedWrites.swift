@@ -21,7 +21,7 @@ final class StakedWrites<Operation>: Stakes {
     private static var mostEarlyReads: Int { 64 }
     private static var mostFailures: Int { 16 }
 
-    /// The writes so far. The prologue makes the first.
+    /// The writes so far. The prologue makes the first ones.
     private(set) var placed: [Stake]
     /// Gives a write of each kind. The first is that of a new key.
     private let series: (_ number: Int) -> [Stake]
@@ -63,6 +63,8 @@ final class StakedWrites<Operation>: Stakes {
         self.send = send
         self.plan = plan
         waitNanoseconds = .milliseconds(20) + 4 * plan.paceOfSurroundings.nanoseconds
+        let firstWrites = prepareFirstChanges()
+        placed += firstWrites
     }
 
     private var hasRoom: Bool { seriesCount - seriesOfBlackouts - earlySeries < Self.most }

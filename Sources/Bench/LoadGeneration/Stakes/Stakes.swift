@@ -3,6 +3,9 @@ import Records
 
 /// Puts a service's promise at stake before each fault, beside the load. It is confined to the load's loop.
 protocol Stakes: AnyObject {
+    /// The time that the prologue's writes get to spread, in nanoseconds.
+    var pauseBeforeLoad: UInt64 { get }
+
     /// Stakes what must be old when the first fault comes. Each turn of the load begins with a call.
     func placeAtStart(at now: UInt64)
 
@@ -59,6 +62,7 @@ protocol Stakes: AnyObject {
 
 // Only the replicas of a store need these.
 extension Stakes {
+    var pauseBeforeLoad: UInt64 { 0 }
     func noteDeath(at now: UInt64) {}
     var receipts: [WriteReceipt] { [] }
     var seenCrashes: [FaultTimes.Crash] { [] }

@@ -62,6 +62,7 @@ struct ReplicaRecoveryTests {
             of: [
                 ("no-repair", cut, "the nodes disagreed"),
                 ("shedding", crash, "the nodes disagreed|node 0 kept failing"),
+                ("first-wins", blackout, "lacked an acknowledged write"),
                 ("no-deletes", blackout, "lacked an acknowledged write"),
                 ("new-keys-only", crash, "the nodes disagreed"),
                 ("no-tombstones", crash, "the nodes disagreed"),

@@ -17,6 +17,7 @@ $FLAW is one of these:
     read-only-keys after a restart, all replicas refuse the writes of half of the keys
     read-only-key  the same for one key
     restamping     recovery takes its values for the newest
+    first-wins     recovery keeps the first value of each key; replicas send every 0.3 s
     one-log        a restarted replica logs nothing
     no-deletes     recovery skips the deletes in the log
 """
@@ -40,6 +41,8 @@ if is_restarted:
 log = LOG.open("a+", buffering=1)
 log.seek(0)
 rows = [json.loads(line) for line in log if line.endswith("\n")]
+if FLAW == "first-wins":
+    rows.reverse()
 values = {key: version for key, version in rows if version[1] or FLAW != "no-deletes"}
 if FLAW == "restamping":
     values = {key: [time.monotonic_ns(), value] for key, (_, value) in values.items()}
@@ -76,7 +79,7 @@ def drop_old_tombstones():
 
 def push(peer):
     while True:
-        time.sleep(0.3 if FLAW == "no-log" else 0.02)
+        time.sleep(0.3 if FLAW in ("no-log", "first-wins") else 0.02)
         with guard:
             if FLAW == "old-tombstones":
                 drop_old_tombstones()
