@@ -79,10 +79,11 @@ extension StakedWrites {
         guard probes != nil, plan.isFromFile, replicas.spreadTime == nil else { return }
         let spread = ConvergenceTimes.spreadNanoseconds + Self.tickNanoseconds
         replicas.spreadTime = now + spread
-        let noteEnd = { [self] in replicas.spreadTime = min(MonotonicClock.now(), now + .seconds(1)) + spread }
-        fillReserve(then: noteEnd)
+        fillReserve()
         for chain in chainsOfOtherKinds() + replicas.firstChanges.map({ [$0] }) {
-            write(chain[...], pause: Self.tickNanoseconds) { _ in noteEnd() }
+            write(chain[...], pause: Self.tickNanoseconds) { [self] _ in
+                replicas.spreadTime = min(MonotonicClock.now(), now + .seconds(1)) + spread
+            }
         }
     }
 
@@ -150,7 +151,7 @@ extension StakedWrites {
         probes?.setAlarm(now + max(Self.leastGapNanoseconds, (now - start) / 10)) { [self] due in
             guard replicas.tickers == ticker, !isSettled else { return }
             tick(since: start, ticker: ticker)
-            fillReserve {}
+            fillReserve()
             var isFirstAnswer = true
             writeThroughEachNode(for: .tick) { [self] in
                 let isRipe = replicas.reserve.count > Self.reserve.least && replicas.reserve[0].spreadTime < due
@@ -189,9 +190,9 @@ extension StakedWrites {
     /// A repair may copy only the keys that a replica lacks. So each node gets keys to change during later faults.
     ///
     /// It prepares one set after the other, until there are enough or the nodes don't answer.
-    private func fillReserve(then done: @escaping () -> Void) {
+    private func fillReserve() {
         guard let probes, plan.isFromFile, !replicas.isFillingReserve else { return }
-        guard replicas.reserve.count < Self.reserve.most else { return done() }
+        guard replicas.reserve.count < Self.reserve.most else { return }
         let changes = (0..<probes.count).flatMap(keysToChange)
         replicas.isFillingReserve = !changes.isEmpty
         var prepared: [Change] = []
@@ -205,7 +206,7 @@ extension StakedWrites {
                 guard !prepared.isEmpty else { return }
                 let spreadTime = MonotonicClock.now() + ConvergenceTimes.spreadNanoseconds
                 replicas.reserve.append(.init(changes: prepared, spreadTime: spreadTime))
-                fillReserve(then: done)
+                fillReserve()
             }
         }
     }
