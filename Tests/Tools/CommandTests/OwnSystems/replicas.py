@@ -2,7 +2,7 @@
 
 $FLAW is one of these:
     none
-    no-log         still sound: a crash loses what the replica hasn't sent, which it does every 0.3 s
+    no-log         still sound: replicas send all that they have every 0.3 s, and a crash loses the rest
     no-repair      a write that a replica has missed is never sent again
     shedding       the same, and a restarted replica refuses the reads of keys that it lacks
     new-keys-only  only the first write of a key is sent again
@@ -83,17 +83,16 @@ def push(peer):
         with guard:
             if FLAW == "old-tombstones":
                 drop_old_tombstones()
-            batch, unsent[peer] = unsent[peer], {}
+            batch = dict(values) if FLAW == "no-log" else unsent[peer]
+            unsent[peer] = {}
         connection = http.client.HTTPConnection(peer, timeout=0.5)
         try:
-            if batch or FLAW == "no-log":
+            if batch:
                 connection.request("POST", "/", json.dumps(batch))
                 connection.getresponse()
         except (OSError, http.client.HTTPException):
             with guard:
                 unsent[peer] = {key: batch[key] for key in batch if is_sent_again(key)} | unsent[peer]
-                if FLAW == "no-log":
-                    unsent[peer] = dict(values)
         connection.close()
 
 
