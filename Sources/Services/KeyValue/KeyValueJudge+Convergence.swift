@@ -5,7 +5,7 @@ extension KeyValueJudge: ConvergingJudge {
     package var awaitsConvergence: Bool { promise == .eventual }
 
     package func divergence(
-        ofReadsSince start: UInt64, faults: FaultTimes, receipts: [WriteReceipt], isReplicated: Bool
+        ofReadsSince start: UInt64, faults: FaultTimes, receipts: [StakeReceipt], isReplicated: Bool
     ) -> String? {
         let history = history
         var final: [UInt32: UInt64] = [:]
@@ -27,9 +27,9 @@ extension KeyValueJudge: ConvergingJudge {
             guard let origin = origins[write.key] else { return true }
             return origin.latestEffect < write.invokedNanoseconds && (!isReplicated || rules.follows(write, origin))
         }
-        let sightings = Self.sightings(of: lost, in: history)
+        let sightings = Sightings(of: lost, in: history, crashes: faults.crashes, node: rules.node)
         let unexplained = lost.filter { write in
-            let sighting = write.valueLeft.flatMap { sightings[$0] } ?? 0
+            let sighting = sightings.latest(of: write)
             return !isReplicated
                 || !rules.crashExplains(lossOf: write, leavesValue: origins[write.key] != nil, sighting: sighting)
         }
@@ -38,16 +38,6 @@ extension KeyValueJudge: ConvergingJudge {
         guard rules.failsWholeTest(lost) else { return nil }
         return "each node had lost writes that it took during a fault; "
             + "a later crash may be the cause, so leave more than 2 s between faults"
-    }
-
-    /// When the last read of each written value began. A missing key shows no delete, since the node may be empty.
-    private static func sightings(of writes: [KeyValueOperation], in history: [KeyValueOperation]) -> [UInt64: UInt64] {
-        let values = Set(writes.compactMap(\.valueLeft)).subtracting([ValueIdentity.absent])
-        var times: [UInt64: UInt64] = [:]
-        for read in history where read.kind == .get && read.outcome == .ok && values.contains(read.result) {
-            times[read.result] = max(times[read.result] ?? 0, read.invokedNanoseconds)
-        }
-        return times
     }
 
     /// Whether the load's users have written values, and no read has found one of them.
@@ -62,7 +52,7 @@ extension KeyValueJudge: ConvergingJudge {
 
 extension KeyValueOperation {
     /// The value that a register has after the operation; nil if the operation hasn't set it.
-    fileprivate var valueLeft: UInt64? {
+    var valueLeft: UInt64? {
         guard outcome == .ok || outcome == .indeterminate else { return nil }
         switch kind {
         case .put, .compareAndSet: return argument

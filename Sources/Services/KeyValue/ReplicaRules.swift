@@ -13,9 +13,9 @@ struct ReplicaRules {
     private static let copyNanoseconds = UInt64.milliseconds(500)
 
     private let faults: FaultTimes
-    private let receipts: [Answer: WriteReceipt]
+    private let receipts: [Answer: StakeReceipt]
 
-    init(faults: FaultTimes, receipts: [WriteReceipt]) {
+    init(faults: FaultTimes, receipts: [StakeReceipt]) {
         self.faults = faults
         self.receipts = Dictionary(receipts.map { (Answer(client: $0.client, time: $0.time), $0) }) { first, _ in first
         }
@@ -28,7 +28,7 @@ struct ReplicaRules {
         let firstCommand = faults.firstCommand ?? .max
         if faults.hasCalm(of: Self.spreadNanoseconds, from: start, to: min(end, firstCommand)) { return true }
         guard earlier.client == write.client else { return false }
-        if let node = receipt(of: write)?.node, node == receipt(of: earlier)?.node { return true }
+        if let own = node(of: write), own == node(of: earlier) { return true }
         // Until the first fault, a client stays with its replica.
         let firstFault = min(firstCommand, faults.disturbances.first?.lowerBound ?? .max)
         return write.returnedNanoseconds < firstFault || end - start > Self.spreadNanoseconds
@@ -40,7 +40,7 @@ struct ReplicaRules {
     ///   - leavesValue: whether the key has kept an earlier value.
     ///   - sighting: when the last read began that found the write; 0 without one. No earlier crash has lost it.
     func crashExplains(lossOf write: KeyValueOperation, leavesValue: Bool, sighting: UInt64) -> Bool {
-        let node = receipt(of: write)?.node
+        let node = node(of: write)
         let answered = write.returnedNanoseconds
         let later = faults.crashes.filter { $0.span.upperBound >= write.invokedNanoseconds }
         // After it has outlasted its own node, any other may have been the one to hold it.
@@ -72,7 +72,7 @@ struct ReplicaRules {
         return losers.contains { test, nodes in nodes == all[test] }
     }
 
-    private static func nodesByTest(_ receipts: [WriteReceipt]) -> [Int: Set<Int?>] {
+    private static func nodesByTest(_ receipts: [StakeReceipt]) -> [Int: Set<Int?>] {
         var nodes: [Int: Set<Int?>] = [:]
         for receipt in receipts {
             if let test = receipt.test { nodes[test, default: []].insert(receipt.node) }
@@ -80,7 +80,10 @@ struct ReplicaRules {
         return nodes
     }
 
-    private func receipt(of write: KeyValueOperation) -> WriteReceipt? {
-        receipts[Answer(client: Int(write.client), time: write.returnedNanoseconds)]
+    /// The node that has answered; nil unless the operation is a stake's.
+    func node(of operation: KeyValueOperation) -> Int? { receipt(of: operation)?.node }
+
+    private func receipt(of operation: KeyValueOperation) -> StakeReceipt? {
+        receipts[Answer(client: Int(operation.client), time: operation.returnedNanoseconds)]
     }
 }

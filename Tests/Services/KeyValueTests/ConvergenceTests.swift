@@ -40,12 +40,12 @@ struct ConvergenceTests {
         return judge.divergence(ofReadsSince: Self.end, faults: times, receipts: [], isReplicated: isReplicated) != nil
     }
 
-    private func diverges(_ judge: KeyValueJudge, _ faults: FaultTimes, _ receipts: [WriteReceipt] = []) -> Bool {
+    private func diverges(_ judge: KeyValueJudge, _ faults: FaultTimes, _ receipts: [StakeReceipt] = []) -> Bool {
         judge.divergence(ofReadsSince: Self.end, faults: faults, receipts: receipts, isReplicated: true) != nil
     }
 
-    private func receipt(client: Int = 1, at milliseconds: UInt64, node: Int, test: Int? = nil) -> WriteReceipt {
-        WriteReceipt(client: client, time: .milliseconds(milliseconds) + 10, node: node, test: test)
+    private func receipt(client: Int = 1, at milliseconds: UInt64, node: Int, test: Int? = nil) -> StakeReceipt {
+        StakeReceipt(client: client, time: .milliseconds(milliseconds) + 10, node: node, test: test)
     }
 
     private func crash(of node: Int, at milliseconds: UInt64) -> FaultTimes {
@@ -125,6 +125,39 @@ struct ConvergenceTests {
         let read = KeyValueNote(.get, .register, 0)
         history.record(client: 2, user: 2, read, .ok, result: Self.second, sent: time, received: time + 10)
         #expect(diverges(history, crash(of: 1, at: 6_000), [receipt(at: 5_000, node: 1)]) == (milliseconds > 6_000))
+    }
+
+    /// Node 1 answers a delete at 5 s, and crashes at 6 s. Node 2 crashes at 9 s, and the old value is back at the end.
+    ///
+    /// - Parameter reads: the nodes, the times, and whether each read finds the old value.
+    private func losesDelete(reads: [(node: Int, milliseconds: UInt64, findsValue: Bool)]) throws -> Bool {
+        var history = try judge(secondAt: 900, by: 0, reads: [Self.first])
+        let delete = KeyValueNote(.delete, .register, 0)
+        history.record(client: 1, user: 1, delete, .ok, result: 1, sent: .seconds(5), received: .seconds(5) + 10)
+        var receipts = [receipt(at: 5_000, node: 1)]
+        for (node, milliseconds, findsValue) in reads {
+            let time = UInt64.milliseconds(milliseconds)
+            let value = findsValue ? Self.first : ValueIdentity.absent
+            let read = KeyValueNote(.get, .register, 0)
+            history.record(client: node, user: 9, read, .ok, result: value, sent: time, received: time + 10)
+            receipts.append(receipt(client: node, at: milliseconds, node: node))
+        }
+        var faults = crash(of: 1, at: 6_000)
+        faults.crashes += crash(of: 2, at: 9_000).crashes
+        return diverges(history, faults, receipts)
+    }
+
+    @Test("nor a delete whose key each running node has lacked after it")
+    func sightedDelete() throws {
+        #expect(try losesDelete(reads: [(1, 7_000, false), (2, 7_100, false)]))
+        #expect(try losesDelete(reads: [(1, 5_500, false), (2, 7_100, false)]))
+        #expect(try !losesDelete(reads: [(1, 5_500, false), (2, 5_600, false)]))
+    }
+
+    @Test("nodes that are empty after their own crashes show no delete")
+    func emptyNodes() throws {
+        #expect(try !losesDelete(reads: [(1, 7_000, false), (2, 7_100, true)]))
+        #expect(try !losesDelete(reads: [(1, 7_000, false), (2, 9_500, false), (1, 9_600, true)]))
     }
 
     @Test("some node must keep the writes that test a fault, whatever follows", arguments: [1, 2])

@@ -61,7 +61,7 @@ final class SideRequests<ProvidedService: Service> {
                 let client = place % session.share.clients.count
                 send(operation, by: client) { [self] answer, now in
                     guard case .answered = answer else { return done(nil) }
-                    done(WriteReceipt(client: client, time: now, node: answeringNode))
+                    done(StakeReceipt(client: client, time: now, node: answeringNode))
                 }
             }
         }

@@ -1,6 +1,7 @@
 import Measurement
 import ProtocolKit
 import Records
+import Workload
 
 /// What is at stake for the replicas of an eventually consistent store.
 struct ReplicaStakes<Operation> {
@@ -24,19 +25,20 @@ struct ReplicaStakes<Operation> {
     /// The oldest comes first.
     var reserve: [ChangeSet] = []
     var isFillingReserve = false
-    var receipts: [WriteReceipt] = []
+    var receipts: [StakeReceipt] = []
     /// Nil until the first fault is about to strike.
     var watch: NodeWatch?
     /// When the first of the user's commands began.
     var firstCommand = UInt64.max
-    /// The places of the writes between the first and the latest threat that haven't been read since; nil before.
-    var unread: Range<Int>?
-    /// How many there have been so far.
+    /// The number of writes before the latest threat.
+    var threatened = 0
+    var sampler = SplitMix64(seed: 0)
     var strikes = 0
-    var threats = 0
-    var tickers = 0
-    var tests = 0
     var series = 0
+    /// Only the latest threat is tested, and only the latest ticker goes on.
+    var latestThreat = 0
+    var latestTicker = 0
+    var latestTest = 0
 }
 
 // Some replica misses the writes during a fault, and has to catch up. The load would hide one that doesn't, by
@@ -56,7 +58,8 @@ extension StakedWrites {
     /// The pause between two old writes of a key. Replicas may order them by a coarse clock.
     private static var tickNanoseconds: UInt64 { .milliseconds(20) }
     private static var leastGapNanoseconds: UInt64 { .milliseconds(100) }
-    private static var readsOfTick: Int { 16 }
+    /// How many writes a tick reads back, and among how many of the latest it draws them.
+    private static var readsBack: (count: Int, among: Int) { (16, 1_000) }
     /// The sets of changes, and those of them that ticks leave for tests.
     private static var reserve: (most: Int, least: Int) { (32, 8) }
 
@@ -113,9 +116,9 @@ extension StakedWrites {
         replicas.strikes += 1
         if fault == nil { replicas.firstCommand = min(replicas.firstCommand, now) }
         let isRecovery = plan.isFromFile && fault?.isEnding == true && replicas.strikes <= plan.faults.count
-        if ticks || isRecovery { startTicking(at: now) } else { replicas.tickers += 1 }
+        if ticks || isRecovery { startTicking(at: now) } else { replicas.latestTicker += 1 }
         switch fault {
-        case let kill? where kill.killedNode != nil: replicas.threats += 1
+        case let kill? where kill.killedNode != nil: replicas.latestThreat += 1
         case .pause?, .partition?, .oneWay?: testFault(since: now)
         default: break
         }
@@ -125,14 +128,14 @@ extension StakedWrites {
 
     /// Of faults that come together, only the last is tested. It may destroy what was written before it.
     private func testFault(since start: UInt64) {
-        replicas.threats += 1
-        replicas.unread = (replicas.unread?.lowerBound ?? placed.count)..<placed.count
+        replicas.latestThreat += 1
+        replicas.threatened = placed.count
         for delay in Self.testDelays {
-            probes?.setAlarm(start + delay) { [self, threat = replicas.threats] _ in
-                guard replicas.threats == threat else { return }
-                replicas.tests += 2
-                writeThroughEachNode(for: .test, test: replicas.tests)
-                makeChanges(test: replicas.tests + 1)
+            probes?.setAlarm(start + delay) { [self, threat = replicas.latestThreat] _ in
+                guard replicas.latestThreat == threat else { return }
+                replicas.latestTest += 2
+                writeThroughEachNode(for: .test, test: replicas.latestTest)
+                makeChanges(test: replicas.latestTest + 1)
             }
         }
     }
@@ -142,14 +145,14 @@ extension StakedWrites {
     /// A node may drop writes while it recovers, a command may cut links at any time, and the next fault may lose
     /// what was written since this one.
     private func startTicking(at start: UInt64) {
-        replicas.tickers += 1
-        tick(since: start, ticker: replicas.tickers)
+        replicas.latestTicker += 1
+        tick(since: start, ticker: replicas.latestTicker)
     }
 
     private func tick(since start: UInt64, ticker: Int) {
         let now = MonotonicClock.now()
         probes?.setAlarm(now + max(Self.leastGapNanoseconds, (now - start) / 10)) { [self] due in
-            guard replicas.tickers == ticker, !isSettled else { return }
+            guard replicas.latestTicker == ticker, !isSettled else { return }
             tick(since: start, ticker: ticker)
             fillReserve()
             var isFirstAnswer = true
@@ -163,10 +166,17 @@ extension StakedWrites {
     }
 
     /// A write that is found after a crash has outlasted it, so that crash can't excuse a later loss.
+    ///
+    /// Several crashes may follow a write closely, so it may be read after each.
     private func readBack() {
-        guard let unread = replicas.unread else { return }
-        replicas.unread = unread.dropFirst(Self.readsOfTick)
-        for place in unread.prefix(Self.readsOfTick) { send(placed[place].read, place) { _ in } }
+        let places = (0..<replicas.threatened).suffix(Self.readsBack.among)
+        for place in places.shuffled(using: &replicas.sampler).prefix(Self.readsBack.count) {
+            // A write without a value of its own, such as a delete, shows only in the answers of all nodes.
+            let clients = placed[place].marker == nil ? Array(0..<(probes?.count ?? 0)) : [place]
+            for client in clients {
+                send(placed[place].read, client) { [self] in if let receipt = $0 { replicas.receipts.append(receipt) } }
+            }
+        }
     }
 
     /// Each strike frees further series, so that the last faults still get some. Empty if there is none at present.

@@ -6,7 +6,7 @@ import Records
 final class StakedWrites<Operation>: Stakes {
     typealias Stake = StakedWrite<Operation>
     /// Sends an operation with the client that a script's operation at this place has. Only an answer has a receipt.
-    typealias Send = (Operation, _ place: Int, _ then: @escaping (WriteReceipt?) -> Void) -> Void
+    typealias Send = (Operation, _ place: Int, _ then: @escaping (StakeReceipt?) -> Void) -> Void
 
     /// The writes during each fault, and the alarms at which they are sent.
     struct Probes {
@@ -123,7 +123,7 @@ final class StakedWrites<Operation>: Stakes {
     ///
     /// - Parameters:
     ///   - pause: the time after each; only a store with ``probes`` can have one.
-    ///   - test: see ``WriteReceipt/test``.
+    ///   - test: see ``StakeReceipt/test``.
     func write(
         _ chain: ArraySlice<Stake>, by client: Int? = nil, pause: UInt64 = 0, test: Int? = nil,
         then done: @escaping (Bool) -> Void
@@ -262,7 +262,7 @@ final class StakedWrites<Operation>: Stakes {
         done()
     }
 
-    var receipts: [WriteReceipt] { replicas.receipts }
+    var receipts: [StakeReceipt] { replicas.receipts }
     var heldAcross: Set<Int>? { nil }
     var hasLapsed: Bool { false }
 }

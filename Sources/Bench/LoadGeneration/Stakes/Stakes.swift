@@ -47,8 +47,8 @@ protocol Stakes: AnyObject {
     /// Tests what is still at stake, once the load has ended.
     func settle(at now: UInt64, then done: @escaping () -> Void)
 
-    /// The answers to the writes that replicas must keep.
-    var receipts: [WriteReceipt] { get }
+    /// The answers to the writes that replicas must keep, and to their reads.
+    var receipts: [StakeReceipt] { get }
 
     /// The times at which replicas have stopped serving after a user's command.
     var seenCrashes: [FaultTimes.Crash] { get }
@@ -64,7 +64,7 @@ protocol Stakes: AnyObject {
 extension Stakes {
     var pauseBeforeLoad: UInt64 { 0 }
     func noteDeath(at now: UInt64) {}
-    var receipts: [WriteReceipt] { [] }
+    var receipts: [StakeReceipt] { [] }
     var seenCrashes: [FaultTimes.Crash] { [] }
 }
 

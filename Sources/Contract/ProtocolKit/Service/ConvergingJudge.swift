@@ -4,7 +4,7 @@ package protocol ConvergingJudge {
     var awaitsConvergence: Bool { get }
 
     /// Says how the reads since a time show that the replicas haven't converged; nil if they have.
-    func divergence(ofReadsSince start: UInt64, faults: FaultTimes, receipts: [WriteReceipt], isReplicated: Bool)
+    func divergence(ofReadsSince start: UInt64, faults: FaultTimes, receipts: [StakeReceipt], isReplicated: Bool)
         -> String?
 }
 
@@ -13,8 +13,8 @@ package enum ConvergenceTimes {
     package static let spreadNanoseconds: UInt64 = 2_000_000_000
 }
 
-/// The answer to a staked write. Its client and its time name that write in the history.
-package struct WriteReceipt: Sendable, Equatable {
+/// The answer to a staked write, or to a read of its key. Its client and its time name that operation in the history.
+package struct StakeReceipt: Sendable, Equatable {
     package var client: Int
     package var time: UInt64
     /// The node that gave it; nil if the driver doesn't say.

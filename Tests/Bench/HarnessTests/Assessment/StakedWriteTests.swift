@@ -16,7 +16,7 @@ struct StakedWriteTests {
         plan.systemFile = hasFile ? "mine.yaml" : nil
         plan.extraWrites = [.delete]
         let writes = StakedWrites<KeyValueCommand>(of: KeyValueSource.self, plan, probes: nil) { _, _, then in
-            then(WriteReceipt(client: 0, time: 0, node: nil))
+            then(StakeReceipt(client: 0, time: 0, node: nil))
         }
         let stakes = try #require(writes)
         stakes.place(before: 0, at: .seconds(1))

@@ -11,6 +11,7 @@ struct ReplicaRecoveryTests {
     private static let crash = "--think 50ms --fault '1s kill 0' --fault '2s restart 0'"
     private static let blackout = "--think 50ms --fault '500ms kill all for 200ms'"
     private static let twoBlackouts = blackout + " --fault '6s kill all for 200ms' --duration 8s"
+    private static let manyBlackouts = "--think 50ms --duration 17s --fault 'every 3s kill all for 1500ms'"
     private static let lateCommand = "--think 50ms --fault '2s run: sleep .4; kill -9 $(cat pid2)'"
     private static let longCommand =
         "--think 50ms --duration 7s --fault '2s run: kill -STOP $(cat pid0); sleep 2; kill -9 $(cat pid0)'"
@@ -41,7 +42,7 @@ struct ReplicaRecoveryTests {
 
     @Test(
         "replicas that catch up are correct",
-        arguments: Tier.sample(1, of: [crash, cut, slowCrash, blackout, twoBlackouts, lateCommand]))
+        arguments: Tier.sample(1, of: [crash, cut, slowCrash, blackout, twoBlackouts, manyBlackouts, lateCommand]))
     func honest(flags: String) async throws {
         let run = try await run(flaw: "none", flags)
         #expect(run.records.first?.verdict.isCorrect == true, "\(run.result.testDescription)")
@@ -74,6 +75,7 @@ struct ReplicaRecoveryTests {
                 ("deaf", lateCommand, "lacked an acknowledged write|some keys took no write"),
                 ("restamping", crash, "lacked an acknowledged write"),
                 ("restamping", "--think 50ms --duration 7s --fault 'every 2s kill 0 for 1s'", "lacked an acknowledged"),
+                ("compaction", manyBlackouts, "lacked an acknowledged write"),
                 ("one-log", twoBlackouts, "lacked an acknowledged write"),
                 ("no-repair", lateCommand, "the nodes disagreed"),
                 ("no-repair", crash, "the nodes disagreed"),

@@ -20,6 +20,7 @@ $FLAW is one of these:
     first-wins     recovery keeps the first value of each key; replicas send every 0.3 s
     one-log        a restarted replica logs nothing
     no-deletes     recovery skips the deletes in the log
+    compaction     the same, but only for those from between the first restart and the previous one
 """
 
 import http.client
@@ -43,6 +44,12 @@ log.seek(0)
 rows = [json.loads(line) for line in log if line.endswith("\n")]
 if FLAW == "first-wins":
     rows.reverse()
+if FLAW == "compaction":
+    with LOG.with_name("starts").open("a+") as starts_file:
+        starts_file.seek(0)
+        restarts = [int(line) for line in starts_file][1:] or [0]
+        starts_file.write(f"{time.monotonic_ns()}\n")
+    rows = [(key, version) for key, version in rows if version[1] or not restarts[0] < version[0] < restarts[-1]]
 values = {key: version for key, version in rows if version[1] or FLAW != "no-deletes"}
 if FLAW == "restamping":
     values = {key: [time.monotonic_ns(), value] for key, (_, value) in values.items()}
