@@ -12,9 +12,12 @@ struct Strike {
 extension FaultTimes {
     /// A cut or a pause that no other fault ends lasts for ever. A node that stays dead disturbs until the last strike.
     ///
-    /// - Parameter seenCrashes: those that commands may have caused.
+    /// - Parameter seenCrashes: those that clients have seen. They count from the first command on, since other faults
+    ///   announce theirs.
     init(of strikes: [Strike], nodes: Int, seenCrashes: [Crash] = []) {
-        self.init(crashes: seenCrashes, firstCommand: strikes.first { $0.fault == nil }?.time)
+        let firstCommand = strikes.first { $0.fault == nil }?.time
+        self.init(
+            crashes: seenCrashes.filter { $0.span.upperBound >= firstCommand ?? .max }, firstCommand: firstCommand)
         var inForce = FaultsInForce(nodes: nodes)
         for (place, strike) in strikes.enumerated() {
             if let node = strike.fault?.killedNode {

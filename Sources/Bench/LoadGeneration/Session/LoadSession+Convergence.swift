@@ -72,7 +72,8 @@ extension LoadSession {
     var unreadNodes: Set<Int> { plan.subject.sharesServers ? replicaReads?.unreadNodes ?? [] : [] }
 
     private func compareReplicas(since start: UInt64, until deadline: UInt64) {
-        let faults = FaultTimes(of: strikes, nodes: plan.nodes, seenCrashes: stakes?.seenCrashes ?? [])
+        let seenCrashes = stakes?.seenCrashes(gone: replicaReads?.unreadNodes ?? []) ?? []
+        let faults = FaultTimes(of: strikes, nodes: plan.nodes, seenCrashes: seenCrashes)
         let found = withConvergingJudge {
             $0.divergence(
                 ofReadsSince: start, faults: faults, receipts: stakes?.receipts ?? [], isReplicated: plan.nodes > 1)

@@ -10,6 +10,11 @@ extension LoadSession {
         return ServerErrorRecord.joined(own + records(of: rivals.driver.errors))
     }
 
+    func refusedConnections(of node: Int) -> UInt64 {
+        let own = driver.errors.entries.filter { $0.server == node && ServerErrorRecord.isClosedPort($0.text) }
+        return own.reduce(0) { $0 + $1.count }
+    }
+
     func name(ofServer node: Int) -> String {
         plan.connect.indices.contains(node) ? plan.connect[node] : "node \(node)"
     }

@@ -50,9 +50,9 @@ final class SideRequests<ProvidedService: Service> {
     func makeStakes(promise: any ServicePromise) -> (any Stakes)? {
         let plan = session.plan
         if let source = ProvidedService.Source.self as? any WriteStakingSource.Type {
-            let probes = StakedWrites<Operation>.Probes(count: plan.nodes) { [self] in
-                session.loop.alarms.set(at: $0, $1)
-            }
+            let probes = StakedWrites<Operation>.Probes(
+                count: plan.nodes, refusals: { [self] in session.refusedConnections(of: $0) },
+                setAlarm: { [self] in session.loop.alarms.set(at: $0, $1) })
             let mustConverge = session.comparesReplicas && plan.nodes > 1
             return StakedWrites<Operation>(
                 of: source, plan, probes: mustConverge ? probes : nil

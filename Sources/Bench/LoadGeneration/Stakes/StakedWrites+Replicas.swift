@@ -28,8 +28,7 @@ struct ReplicaStakes<Operation> {
     var receipts: [StakeReceipt] = []
     /// Nil until the first fault is about to strike.
     var watch: NodeWatch?
-    /// When the first of the user's commands began.
-    var firstCommand = UInt64.max
+    var hasSeenCommand = false
     /// The number of writes before the latest threat.
     var threatened = 0
     var sampler = SplitMix64(seed: 0)
@@ -93,10 +92,7 @@ extension StakedWrites {
     /// Whether writes go on between the faults. A loss of power chooses its own writes.
     private var ticks: Bool { stakesEachKind || plan.hasCommands }
 
-    /// The crashes that commands may have caused. Other faults announce theirs.
-    var seenCrashes: [FaultTimes.Crash] {
-        replicas.watch?.crashes.filter { $0.span.upperBound >= replicas.firstCommand } ?? []
-    }
+    func seenCrashes(gone: Set<Int>) -> [FaultTimes.Crash] { replicas.watch?.crashes(gone: gone) ?? [] }
 
     func watchNodes(at now: UInt64) {
         guard let probes, ticks, replicas.watch == nil else { return }
@@ -106,15 +102,16 @@ extension StakedWrites {
                 then(receipt.map { .answered(by: $0.node) } ?? .failed, MonotonicClock.now())
             }
         }
-        replicas.watch = NodeWatch(nodes: probes.count, at: now, read: read, setAlarm: probes.setAlarm)
-        replicas.watch?.onLoss = { [self] in if $0 >= replicas.firstCommand { testFault(since: $0) } }
+        replicas.watch = NodeWatch(
+            nodes: probes.count, at: now, read: read, refusals: probes.refusals, setAlarm: probes.setAlarm)
+        replicas.watch?.onLoss = { [self] in if replicas.hasSeenCommand { testFault(since: $0) } }
         replicas.watch?.onReturn = { [self] in startTicking(at: $0) }
     }
 
     func noteStrike(_ fault: Fault?, at now: UInt64) {
         guard probes != nil else { return }
         replicas.strikes += 1
-        if fault == nil { replicas.firstCommand = min(replicas.firstCommand, now) }
+        if fault == nil { replicas.hasSeenCommand = true }
         let isRecovery = plan.isFromFile && fault?.isEnding == true && replicas.strikes <= plan.faults.count
         if ticks || isRecovery { startTicking(at: now) } else { replicas.latestTicker += 1 }
         switch fault {

@@ -11,6 +11,7 @@ final class StakedWrites<Operation>: Stakes {
     /// The writes during each fault, and the alarms at which they are sent.
     struct Probes {
         var count: Int
+        var refusals: NodeWatch.Refusals
         var setAlarm: NodeWatch.SetAlarm
     }
 

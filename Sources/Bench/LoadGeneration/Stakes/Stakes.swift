@@ -50,8 +50,10 @@ protocol Stakes: AnyObject {
     /// The answers to the writes that replicas must keep, and to their reads.
     var receipts: [StakeReceipt] { get }
 
-    /// The times at which replicas have stopped serving after a user's command.
-    var seenCrashes: [FaultTimes.Crash] { get }
+    /// The crashes of replicas that clients have seen.
+    ///
+    /// - Parameter gone: the nodes that answer nothing at the end.
+    func seenCrashes(gone: Set<Int>) -> [FaultTimes.Crash]
 
     /// The faults across which a lock was held, and then asked for by another user; nil for a service without locks.
     var heldAcross: Set<Int>? { get }
@@ -65,7 +67,7 @@ extension Stakes {
     var pauseBeforeLoad: UInt64 { 0 }
     func noteDeath(at now: UInt64) {}
     var receipts: [StakeReceipt] { [] }
-    var seenCrashes: [FaultTimes.Crash] { [] }
+    func seenCrashes(gone: Set<Int>) -> [FaultTimes.Crash] { [] }
 }
 
 extension PlannedTrial {

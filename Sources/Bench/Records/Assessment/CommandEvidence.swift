@@ -77,7 +77,7 @@ struct CommandEvidence {
             return true
         }
         let errors = commands.flatMap { ownErrors(of: $0, among: $0.laterErrors) }
-        return errors.contains { $0.text.lowercased().contains("connection refused") }
+        return errors.contains { ServerErrorRecord.isClosedPort($0.text) }
     }
 
     private var hasNewLeader: Bool {

@@ -19,6 +19,9 @@ package struct ServerErrorRecord: Sendable, Codable, Hashable, CustomStringConve
             ? "\(server): \(text.dropFirst().dropLast()), \(times)" : "\(server) answered '\(text)' \(times)"
     }
 
+    /// Whether an error says that no process listens at the server's address.
+    package static func isClosedPort(_ text: String) -> Bool { text.lowercased().contains("connection refused") }
+
     /// The errors with equal servers and texts added up.
     package static func joined(_ errors: [ServerErrorRecord]) -> [ServerErrorRecord] {
         errors.orderedGroups { [$0.server, $0.text] }.map { _, same in

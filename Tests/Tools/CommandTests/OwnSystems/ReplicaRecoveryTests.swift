@@ -15,6 +15,8 @@ struct ReplicaRecoveryTests {
     private static let lateCommand = "--think 50ms --fault '2s run: sleep .4; kill -9 $(cat pid2)'"
     private static let longCommand =
         "--think 50ms --duration 7s --fault '2s run: kill -STOP $(cat pid0); sleep 2; kill -9 $(cat pid0)'"
+    private static let pauseCommand =
+        "--think 50ms --timeout 500ms --fault '2s run: kill -STOP $(cat pid?); sleep 2; kill -CONT $(cat pid?)'"
     private static let twoCrashes =
         "--think 50ms --duration 7s --fault '2s kill 0 for 2s' --fault '5s kill 1 for 500ms'"
     private static let cut = "--think 50ms --fault '1s partition 2|rest' --fault '3s heal'"
@@ -42,7 +44,8 @@ struct ReplicaRecoveryTests {
 
     @Test(
         "replicas that catch up are correct",
-        arguments: Tier.sample(1, of: [crash, cut, slowCrash, blackout, twoBlackouts, manyBlackouts, lateCommand]))
+        arguments: Tier.sample(
+            1, of: [crash, cut, slowCrash, blackout, twoBlackouts, manyBlackouts, lateCommand, pauseCommand]))
     func honest(flags: String) async throws {
         let run = try await run(flaw: "none", flags)
         #expect(run.records.first?.verdict.isCorrect == true, "\(run.result.testDescription)")
@@ -76,6 +79,7 @@ struct ReplicaRecoveryTests {
                 ("restamping", crash, "lacked an acknowledged write"),
                 ("restamping", "--think 50ms --duration 7s --fault 'every 2s kill 0 for 1s'", "lacked an acknowledged"),
                 ("compaction", manyBlackouts, "lacked an acknowledged write"),
+                ("forgetful", pauseCommand, "lacked an acknowledged write|the nodes disagreed"),
                 ("one-log", twoBlackouts, "lacked an acknowledged write"),
                 ("no-repair", lateCommand, "the nodes disagreed"),
                 ("no-repair", crash, "the nodes disagreed"),

@@ -21,6 +21,7 @@ $FLAW is one of these:
     one-log        a restarted replica logs nothing
     no-deletes     recovery skips the deletes in the log
     compaction     the same, but only for those from between the first restart and the previous one
+    forgetful      a replica that was paused undoes the writes that it hadn't sent; replicas send every 0.3 s
 """
 
 import http.client
@@ -55,6 +56,7 @@ if FLAW == "restamping":
     values = {key: [time.monotonic_ns(), value] for key, (_, value) in values.items()}
 unsent = {peer: dict(values) for peer in os.environ["OTHER_PEERS"].split(",") if peer}
 overwritten = set()
+spread = {}
 deaf_until = time.monotonic() + 1 if FLAW == "briefly-deaf" and is_restarted else 0
 guard = threading.Lock()
 
@@ -84,14 +86,24 @@ def drop_old_tombstones():
             batch.pop(key, None)
 
 
+def undo_unsent(peer, before):
+    for key in [key for key, (stamp, _) in unsent[peer].items() if stamp < before]:
+        if unsent[peer].pop(key) == values[key]:
+            values[key] = spread.get(key, [0, ""])
+
+
 def push(peer):
     while True:
-        time.sleep(0.3 if FLAW in ("no-log", "first-wins") else 0.02)
+        start = time.monotonic_ns()
+        time.sleep(0.3 if FLAW in ("no-log", "first-wins", "forgetful") else 0.02)
         with guard:
+            if FLAW == "forgetful" and time.monotonic_ns() > start + 10**9:
+                undo_unsent(peer, before=start + 10**9)
             if FLAW == "old-tombstones":
                 drop_old_tombstones()
             batch = dict(values) if FLAW == "no-log" else unsent[peer]
             unsent[peer] = {}
+            spread.update(batch)
         connection = http.client.HTTPConnection(peer, timeout=0.5)
         try:
             if batch:
@@ -112,6 +124,7 @@ class Handler(BaseHTTPRequestHandler):
         with guard:
             for key, version in batch.items():
                 merge(key, version)
+            spread.update(batch)
         self.answer(200)
 
     def do_GET(self):
