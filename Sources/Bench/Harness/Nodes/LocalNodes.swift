@@ -5,6 +5,7 @@ import LoadGeneration
 import LoopbackRuntime
 import Measurement
 import ProtocolKit
+import RESPServers
 import Records
 
 /// The nodes of one of our algorithms: in processes of their own, here or on ranks, or all in this process.
@@ -174,6 +175,7 @@ final class LocalNodes: ObservingDeployment, @unchecked Sendable {  // only `inc
             surround: surround, snapshots: { [self] in tally.snapshots(endingAfter: $0) })
         abilities.term = { [self] in term }
         abilities.withholdSyncs = withholdSyncs
+        abilities.presence = { [addresses] in Presence(pinging: addresses[$0]) }
         guard ranks == nil else { return abilities }
         abilities.memberFiles = addresses.indices.map {
             MemberFiles(data: starts.launch.folder(of: $0), output: starts.output(of: $0))

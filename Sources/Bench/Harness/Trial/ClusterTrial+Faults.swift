@@ -1,5 +1,6 @@
 import Deployments
 import LoadGeneration
+import LoopbackRuntime
 import Measurement
 import ProtocolKit
 import Records
@@ -13,6 +14,9 @@ extension ClusterTrial {
         target.lossRole = environment.isSearch ? .sampled : furtherLosses == nil ? .planned : .repeatable
         let commands = CommandWatch(windowStart: start) { [load] in load.status().serverErrors }
         target.commandWatch = commands
+        if plan.needsSignOfCommands {
+            presences = PresenceWatch(of: deployment, names: plan.connect, windowStart: start)
+        }
         if let quietUsers {
             quietUsers.commandWatch = commands
             target.stake = quietUsers.hold
@@ -28,6 +32,21 @@ extension ClusterTrial {
         load.tell(.reconnect)
         if plan.isDrill, let warning = target.drill.warning(about: seen.faults) { environment.note(warning) }
         if let notice = target.drill.noticeOfRunningCommands { environment.note(notice) }
+    }
+
+    /// Ends the looks at the servers. One that a late command has started gets some more time to come back.
+    func noteAbsences() {
+        guard let presences else { return }
+        let patience = environment.interruption.patience(nanoseconds: .seconds(15))
+        seen.load?.absences = presences.absences
+        var isTold = false
+        while let server = seen.awaitedServer, !patience.isOver {
+            if !isTold { environment.interruption.report("waiting up to 15 s for \(server) to come back") }
+            isTold = true
+            Pause.milliseconds(200)
+            seen.load?.absences = presences.absences
+        }
+        presences.stop()
     }
 
     /// Tests each recovery, and cuts the power again for as long as that tests something new. The figures must have

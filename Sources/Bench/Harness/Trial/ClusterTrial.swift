@@ -40,6 +40,8 @@ final class ClusterTrial {
     private var windowEnd: UInt64 = 0
     /// When each fault struck, from the window's start.
     var strikes: [UInt64] = []
+    /// Nil unless the user's commands must show their effect.
+    var presences: PresenceWatch?
     /// Nil unless this is a ``QuietRepeat``.
     var quietUsers: QuietUsers?
     private var isStopped = false
@@ -125,6 +127,7 @@ final class ClusterTrial {
     /// Ends the watches, and removes the load's data. Returns a warning if some is left.
     private func removeWrites() -> String? {
         leaders?.watch.stop()
+        presences?.stop()
         return data.remove()
     }
 
@@ -258,6 +261,7 @@ extension ClusterTrial {
         let generators = reports.prefix(load.loadParts).compactMap(\.self)
         fill(from: generators)
         let status = readFinalState(waiting: mayRecover)
+        noteAbsences()
         if let left = removeWrites() { seen.notes.append(left) }
         watch.fill(&seen.measured, generators: generators.map(\.use))
         if plan.ranks != nil { seen.measured.addRanks(reports, of: load, watch) }

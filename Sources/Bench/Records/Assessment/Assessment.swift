@@ -133,23 +133,15 @@ package enum Assessment {
         return marks
     }
 
-    /// Counts the user's commands as missed if nothing shows that they have struck in the window.
+    /// Counts one of the user's commands as missed if nothing shows its effect.
     private static func noteUnnoticedCommands(in record: inout TrialRecord, _ load: LoadObservation) {
-        let plan = record.plan
-        // The clients of a repeat wait while its commands run, and so notice nothing.
-        let needsSign = plan.needsSignOfCommands && !plan.isQuietRepeat
-        guard needsSign || load.isDrillLate, !record.isInterrupted else { return }
-        guard record.faults.allSatisfy({ $0.failure == nil }) else { return }
-        guard !CommandEvidence(record, load.commands).hasStruck else { return }
+        guard !record.isInterrupted, record.faults.allSatisfy({ $0.failure == nil }) else { return }
         let places = record.faults.indices.filter { TimedFault.command(in: record.faults[$0].fault) != nil }
-        let aimed = places.first { record.faults[$0].fault.contains(TimedFault.leaderVariable) }
-        guard let place = load.isDrillLate ? places.last : aimed ?? places.first else { return }
-        record.faults[place].failure =
-            load.isDrillLate
-            ? "a command was still running at the window's end, and no clear outage had begun"
-            : "no clear outage followed it, and no server was seen to go down; "
-                + "if that is intended, add --drill-evidence exit-code"
-        record.faults[place].wasReached = false
+        guard let (number, reason) = CommandEvidence(record, load).miss(isLate: load.isDrillLate),
+            places.indices.contains(number)
+        else { return }
+        record.faults[places[number]].failure = reason
+        record.faults[places[number]].wasReached = false
     }
 
     /// On sockets, only `power-off` takes away what a node hadn't synced.

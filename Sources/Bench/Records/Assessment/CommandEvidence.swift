@@ -1,27 +1,5 @@
 import ProtocolKit
 
-/// What a trial has seen of one of the user's commands.
-package struct CommandObservation: Sendable {
-    /// When it ran, from the window's start. It ends at `.max` if it was still running.
-    package var span: Range<UInt64>
-    /// The errors that the clients had got before it.
-    package var earlierErrors: [ServerErrorRecord] = []
-    /// The same before the next fault, or at the window's end.
-    package var laterErrors: [ServerErrorRecord] = []
-    /// The same just after its end.
-    package var promptErrors: [ServerErrorRecord] = []
-
-    package init(span: Range<UInt64>) { self.span = span }
-
-    /// The time after its end in which it may take effect.
-    package static let graceNanoseconds = UInt64.milliseconds(500)
-
-    /// Those of some errors that their servers first gave after its start.
-    func new(among errors: [ServerErrorRecord]) -> [ServerErrorRecord] {
-        errors.filter { error in !earlierErrors.contains { $0.server == error.server && $0.text == error.text } }
-    }
-}
-
 /// Decides whether the user's commands have struck.
 ///
 /// Healthy servers also stall, give a stray error, or close an idle connection. So an outage or lost connections count
@@ -29,36 +7,88 @@ package struct CommandObservation: Sendable {
 struct CommandEvidence {
     private static let leastOutageNanoseconds = UInt64.milliseconds(200)
     /// How long another fault may take to show, or to wear off.
-    private static let afterglowNanoseconds = UInt64.seconds(1)
+    static let afterglowNanoseconds = UInt64.seconds(1)
 
-    private let record: TrialRecord
-    private let commands: [CommandObservation]
-    private let start: UInt64
+    let record: TrialRecord
+    let commands: [CommandObservation]
+    let absences: [ServerAbsence]
+    /// When the first command began.
+    let start: UInt64
 
-    init(_ record: TrialRecord, _ commands: [CommandObservation]) {
+    init(_ record: TrialRecord, _ load: LoadObservation?) {
         self.record = record
-        self.commands = commands
+        commands = load?.commands ?? []
+        absences = load?.absences ?? []
         start = commands.first?.span.lowerBound ?? 0
     }
 
-    var hasStruck: Bool { hasLostServer || hasNewLeader || hasLeftMember || hasWholeOutage || hasPartialOutage }
+    /// The position among the commands of one that counts as missed, and the reason.
+    ///
+    /// - Parameter isLate: whether a command still ran when the window ended.
+    func miss(isLate: Bool) -> (place: Int, reason: String)? {
+        if isLate, !commands.isEmpty, !commands.indices.contains(where: hasStruck) {
+            return (
+                commands.count - 1, "a command was still running at the window's end, and no clear outage had begun"
+            )
+        }
+        // The clients of a repeat wait while its commands run, and so notice nothing.
+        guard record.plan.needsSignOfCommands, !record.plan.isQuietRepeat, let place = firstUnnoticed else {
+            return nil
+        }
+        if let server = lostServer(before: place) {
+            return (place, "it struck nothing that could be seen, and \(server) didn't come back")
+        }
+        let advice =
+            commands.count == 1
+            ? "if that is intended, add --drill-evidence exit-code"
+            : "if it only prepares or undoes another command, join the two, or add --drill-evidence exit-code"
+        return (place, "no clear outage followed it, and no server was seen to go down or come back; \(advice)")
+    }
 
     /// The wait of clients that are held back looks like an outage, so that doesn't count for them.
-    var hasStruckIdleClients: Bool { hasLostServer || hasNewLeader || !disconnectedServers.isEmpty }
+    var hasStruckIdleClients: Bool {
+        commands.indices.contains { hasLostServer($0) || hasNewLeader($0) || !disconnectedServers($0).isEmpty }
+    }
+
+    /// - Parameter place: the command's position among the commands.
+    func hasStruck(_ place: Int) -> Bool {
+        if hasLostServer(place) || hasStalledServer(place) || hasNewLeader(place) || hasLeftMember(place) {
+            return true
+        }
+        // Clients wait again and again for a server that an earlier command has silenced.
+        guard !absences(before: place).contains(where: { $0.depth == .silent }) else { return false }
+        return hasWholeOutage(place) || hasPartialOutage(place)
+    }
 
     /// The clients of a member that dies may all turn to other members, and never be refused. If all servers end their
     /// connections, those may only have reached a limit of age.
-    private var hasLeftMember: Bool { (1..<max(1, record.plan.nodes)).contains(disconnectedServers.count) }
+    private func hasLeftMember(_ place: Int) -> Bool {
+        (1..<max(1, record.plan.nodes)).contains(disconnectedServers(place).count)
+    }
 
-    private var disconnectedServers: Set<String> {
-        let errors = commands.flatMap { ownErrors(of: $0, among: $0.promptErrors) }
+    private func disconnectedServers(_ place: Int) -> Set<String> {
+        let errors = ownErrors(of: place, among: commands[place].promptErrors)
         let least: UInt64 = record.plan.clients >= 2 * record.plan.nodes ? 2 : 1
         return Set(errors.filter { $0.text.lowercased().contains("connection") && $0.count >= least }.map(\.server))
     }
 
-    /// Leaves out those of nodes that another fault has struck, unless that had ended well before the command.
-    private func ownErrors(of command: CommandObservation, among errors: [ServerErrorRecord]) -> [ServerErrorRecord] {
-        let start = command.span.lowerBound
+    /// The errors since a command's start, but for the kinds that came before the first command too.
+    private func ownErrors(of place: Int, among errors: [ServerErrorRecord]) -> [ServerErrorRecord] {
+        let struck = serversOfOtherFaults(before: place)
+        return errors.compactMap { error in
+            let isAlike = { (other: ServerErrorRecord) in other.server == error.server && other.text == error.text }
+            guard !struck.contains(error.server), !commands[0].earlierErrors.contains(where: isAlike) else {
+                return nil
+            }
+            let earlier = commands[place].earlierErrors.first(where: isAlike)?.count ?? 0
+            guard error.count > earlier else { return nil }
+            return ServerErrorRecord(server: error.server, text: error.text, count: error.count - earlier)
+        }
+    }
+
+    /// The servers that another fault has struck, unless that had ended well before the command.
+    private func serversOfOtherFaults(before place: Int) -> [String] {
+        let start = commands[place].span.lowerBound
         var struck: Set<NodeID> = []
         for fault in record.faults where fault.afterNanoseconds <= start {
             guard let form = fault.form else { continue }
@@ -68,21 +98,38 @@ struct CommandEvidence {
                 struck = form == .heal ? [] : struck.subtracting(form.nodes)
             }
         }
-        let names = struck.map { "node \($0)" }
-        return command.new(among: errors).filter { !names.contains($0.server) }
+        return struck.map { "node \($0)" } + absences(before: place).map(\.server)
     }
 
-    private var hasLostServer: Bool {
-        if record.disruptions?.losses != nil || record.incidents?.contains(where: { $0.end != nil }) == true {
-            return true
-        }
-        let errors = commands.flatMap { ownErrors(of: $0, among: $0.laterErrors) }
+    private func hasLostServer(_ place: Int) -> Bool {
+        if !closures(of: place).isEmpty { return true }
+        let endsWithLoss = record.disruptions?.losses != nil || record.incidents?.contains { $0.end != nil } == true
+        if endsWithLoss, commands.count == 1 { return true }
+        let errors = ownErrors(of: place, among: commands[place].laterErrors)
         return errors.contains { ServerErrorRecord.isClosedPort($0.text) }
     }
 
-    private var hasNewLeader: Bool {
-        record.disruptions?.leaders.contains { command(before: $0.afterNanoseconds) != nil } == true
+    /// The first election after an earlier strike is that strike's, even if it ends late.
+    private func hasNewLeader(_ place: Int) -> Bool {
+        let times = (record.disruptions?.leaders ?? []).map(\.afterNanoseconds)
+        let own = times.count { follows(place, $0) }
+        let opening = commands[place].opening
+        let isElecting = absences(before: place).contains { absence in
+            absence.depth == .refusing && !times.contains { (absence.span.lowerBound...opening).contains($0) }
+        }
+        return own > (isElecting ? 1 : 0)
     }
+
+    /// Whether the latest fault before a time is this command, or has come together with it.
+    func follows(_ place: Int, _ time: UInt64) -> Bool {
+        let own = commands[place]
+        let next = commands.dropFirst(place + 1).first?.opening ?? .max
+        guard time >= own.opening, time < next || own.covers(time) else { return false }
+        return !strikesOfOtherFaults.contains { $0 > own.opening && $0 <= time }
+    }
+
+    /// When the faults struck that are no commands.
+    var strikesOfOtherFaults: [UInt64] { record.faults.filter { $0.form?.isEnding == false }.map(\.afterNanoseconds) }
 
     /// When the latest fault before a time began; nil unless it is a command.
     func command(before time: UInt64) -> UInt64? {
@@ -91,44 +138,47 @@ struct CommandEvidence {
         return latest.afterNanoseconds
     }
 
+    /// The times in which no operation, or none of one kind, was served.
+    var wholeOutages: [OutageRecord] { record.availability.flatMap { $0.outages ?? [] } }
+
     /// One that follows a command must stand out from all that follow none.
-    private var hasWholeOutage: Bool {
-        let all = record.availability.flatMap { $0.outages ?? [] }
+    private func hasWholeOutage(_ place: Int) -> Bool {
+        let all = wholeOutages
         let others = all.filter { !followsCommand($0) && (record.plan.hasOnlyCommands || isEarlier($0)) }
-        return all.contains { followsCommand($0) && standsOut($0, from: others) }
+        return all.contains { follows(commands[place], $0) && standsOut($0, from: others) }
     }
 
     /// Clients of a server that is cut off wait again and again, so only earlier waits are the measure.
-    private var hasPartialOutage: Bool {
+    private func hasPartialOutage(_ place: Int) -> Bool {
         // Locks and transactions wait for each other, as in a deadlock.
         guard ![.locks, .commit].contains(record.plan.family) else { return false }
         let earlier = (record.disruptions?.partialOutages ?? []).filter(isEarlier)
-        let hadErrors = commands.first?.earlierErrors.isEmpty == false
+        let hadErrors = !commands[0].earlierErrors.isEmpty || !absences(before: place).isEmpty
         return record.partialOutages.contains {
-            followsCommand($0) && standsOut($0, from: earlier) && !($0.hasFailures && hadErrors)
+            follows(commands[place], $0) && standsOut($0, from: earlier) && !($0.hasFailures && hadErrors)
         }
     }
 
-    private func standsOut(_ outage: OutageRecord, from others: [OutageRecord]) -> Bool {
+    func standsOut(_ outage: OutageRecord, from others: [OutageRecord]) -> Bool {
         let longest = max(others.map(\.nanoseconds).max() ?? 0, record.generator.stoppedNanoseconds ?? 0)
         return outage.nanoseconds >= max(Self.leastOutageNanoseconds, record.usualOutageNanoseconds, 2 &* longest)
     }
 
     private func isEarlier(_ outage: OutageRecord) -> Bool { outage.fromNanoseconds < start && !followsCommand(outage) }
 
-    func followsCommand(_ outage: OutageRecord) -> Bool {
+    func followsCommand(_ outage: OutageRecord) -> Bool { commands.contains { follows($0, outage) } }
+
+    private func follows(_ command: CommandObservation, _ outage: OutageRecord) -> Bool {
         // An outage begins with an operation that was under way, or with the next one of a slow load.
         let lead = max(OutageRecord.noteworthyNanoseconds, record.usualOutageNanoseconds)
         let gap = record.windowNanoseconds / max(1, record.allOperations.completed + record.allOperations.errorCount)
         let grace = CommandObservation.graceNanoseconds + 2 * gap
         let from = outage.fromNanoseconds
-        let others = record.faults.filter { $0.form?.isEnding == false }.map(\.afterNanoseconds)
-        return commands.map(\.span).contains { span in
-            guard outage.toNanoseconds > span.lowerBound, from + lead >= span.lowerBound else { return false }
-            let hasOtherCause = others.contains {
-                $0 + Self.afterglowNanoseconds >= span.lowerBound && $0 <= from + lead
-            }
-            return from - min(from, grace) <= span.upperBound && !hasOtherCause
+        let span = command.span
+        guard outage.toNanoseconds > span.lowerBound, from + lead >= span.lowerBound else { return false }
+        let hasOtherCause = strikesOfOtherFaults.contains {
+            $0 + Self.afterglowNanoseconds >= span.lowerBound && $0 <= from + lead
         }
+        return from - min(from, grace) <= span.upperBound && !hasOtherCause
     }
 }

@@ -40,9 +40,13 @@ extension Observations {
 
     /// A probe looks only for a long outage. A shorter one must at least cost the waiting clients their connections.
     private func lackOfSign(in repetition: Observations) -> String? {
-        let plan = measured.plan
-        guard plan.needsSignOfCommands, commandOutage == nil else { return nil }
-        let evidence = CommandEvidence(Assessment.facts(in: repetition), repetition.load?.commands ?? [])
+        guard measured.plan.needsSignOfCommands else { return nil }
+        let evidence = CommandEvidence(Assessment.facts(in: repetition), repetition.load)
+        if let server = CommandEvidence(draft, load).closure(missingIn: evidence) {
+            return "a command took no server down, although it had stopped \(server) in the window; "
+                + "make it find the process each time"
+        }
+        guard commandOutage == nil else { return nil }
         guard !evidence.hasStruckIdleClients else { return nil }
         return "no client noticed the commands; if they check their own effect, add --drill-evidence exit-code"
     }
@@ -59,7 +63,7 @@ extension Observations {
     /// The longest one in the window; nil if a busy machine could explain each.
     package var commandOutage: CommandOutage? {
         guard measured.plan.hasCommands else { return nil }
-        let evidence = CommandEvidence(draft, load?.commands ?? [])
+        let evidence = CommandEvidence(draft, load)
         let outages = measured.availability.flatMap { $0.outages ?? [] }.compactMap { outage -> CommandOutage? in
             let isLong = outage.nanoseconds >= (outage.hasFailures ? 200_000_000 : 1_000_000_000)
             let isPrompt = outage.nanoseconds >= 200_000_000 && evidence.followsCommand(outage)

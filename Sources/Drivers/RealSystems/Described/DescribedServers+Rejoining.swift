@@ -122,7 +122,7 @@ extension DescribedServers {
     }
 
     /// A missing key is an answer too, but an aborted write or a busy lock isn't.
-    private func send(_ probe: Probe, key: Int, through carrier: any Carrier, _ call: Call<Bool>) {
+    func send(_ probe: Probe, key: Int, through carrier: any Carrier, _ call: Call<Bool>) {
         let request = request(for: probe, key: key)
         carrier.send(request, call) { reply in
             guard case .done(let token) = reply else { return call.answer(probe.reads) }

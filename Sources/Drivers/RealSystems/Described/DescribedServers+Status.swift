@@ -44,6 +44,16 @@ extension DescribedServers {
         lent.servers.status(of: member, seat, first)
     }
 
+    /// The file's own question about the leader may be a costly command, and a request for a lock would take one.
+    func look(at member: Int, _ seat: Seat, _ call: Call<Bool>) {
+        if let lent { return lent.servers.look(at: member, seat, call) }
+        if [.store, .lists, .registers].contains(system.file.service) {
+            return send(.read, key: 51, through: carrier(for: seat, home: member, isOfLoad: false), call)
+        }
+        if let nodes { return call.answer(nodes.isReady(member)) }
+        connect(to: endpoints[member], member, seat, call) { _ in call.answer(true) }
+    }
+
     private func ownStatus(of member: Int, _ seat: Seat, _ call: Call<MemberStatus>) {
         if let nodes {
             guard nodes.isReady(member) else {

@@ -142,6 +142,8 @@ protocol ServerGroup: AnyObject, Sendable {
     var pinsClients: Bool { get }
 
     func status(of member: Int, _ seat: Seat, _ call: Call<MemberStatus>)
+    /// Asks a member something that changes nothing, and says whether it serves.
+    func look(at member: Int, _ seat: Seat, _ call: Call<Bool>)
     /// Makes room for the load, and checks that all servers serve the same data.
     func prepare(_ control: Control) throws
     /// Finds out what drivers need, on a rank that makes load on servers that rank 0 has prepared.
@@ -195,6 +197,16 @@ extension ServerGroup {
     var removalAdvice: String? { "remove them by hand" }
     func leave() {}
 
+    func look(at member: Int, _ seat: Seat, _ call: Call<Bool>) {
+        let question = Call<MemberStatus>(seat.hub, started: call.started) { outcome in
+            switch outcome {
+            case .success(let status): call.answer(status.isServing)
+            case .failure(let failure): call.fail(failure)
+            }
+        }
+        status(of: member, seat, question)
+    }
+
     func doubt(aboutLeaderIn statuses: [MemberStatus]) -> String? {
         let leader = statuses[MemberStatus.leader(among: statuses) ?? 0].identity
         return statuses.allSatisfy { $0.leader == leader } ? nil : "the members agree on no leader"
@@ -213,6 +225,10 @@ struct MemberStatus: Sendable {
     var leader: String?
     /// The number of the latest election that it knows.
     var epoch: UInt64 = 0
+
+    /// Members that elect no leader may have no identity. A driver may answer for one that is down, but not with its
+    /// version.
+    var isServing: Bool { leader != nil || (version != nil && identity.isEmpty) }
 
     /// The member that leads. A deposed leader may not know it yet, so the latest election and the most followers decide.
     static func leader(among statuses: [MemberStatus?]) -> Int? {

@@ -121,6 +121,16 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
         control.askEach(members, within: limit) { [direct] in direct.status(of: $0, $1, $2) }
     }
 
+    private func presence(of member: Int) -> Presence {
+        let limit = .seconds(1) + 6 * request.plan.paceOfSurroundings.nanoseconds
+        switch control.askEach([member], within: limit, { [direct] in direct.look(at: $0, $1, $2) })[0] {
+        case .success(let serves): return serves ? .serving : .refusing
+        case .failure(let failure):
+            if ServerErrorRecord.isClosedPort(failure.text) { return .closed }
+            return [.timedOut, .unreachable].contains(failure.error) && !failure.isRefusal ? .silent : .refusing
+        }
+    }
+
     private func take(_ statuses: [MemberStatus]) throws {
         firstLeader = NodeID(UInt32(MemberStatus.leader(among: statuses) ?? 0))
         version = statuses.lazy.compactMap(\.version).first.map { Printable.line(String($0.prefix(60))) }
@@ -172,6 +182,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
             surround: surround, redirectClients: prepareFinalReads,
             invitation: invitation, shared: self as? any SharedDeployment)
         abilities.pinsClients = servers.pinsClients
+        abilities.presence = { [self] in presence(of: $0) }
         if let managed = cluster.value as? ManagedCluster {
             abilities.dataFolder = managed.folder
             abilities.memberFiles = managed.files
