@@ -12,7 +12,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     typealias Invoke = (_ client: Int, OperationID, consuming Operation, _ now: UInt64) -> Void
 
     /// A user's state that only this service needs.
-    private struct Work {
+    struct Work {
         /// The user's number among those of all generators.
         let number: Int
         var source: ProvidedService.Source
@@ -45,35 +45,35 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         let invoke: Invoke
     }
 
-    private let plan: PlannedTrial
-    private let clients: Range<Int>
+    let plan: PlannedTrial
+    let clients: Range<Int>
     /// The driver's own method. A call through the protocol wouldn't be specialised.
-    private let invoke: Invoke
-    private let answerSource: AnswerSource
+    let invoke: Invoke
+    let answerSource: AnswerSource
     /// Whether an operation is kept until it has ended, because it may have to wait or to be sent again.
     private let keepsOperations: Bool
     private let marksAmounts: Bool
     /// The users of a client lie together, because their answers come together. They are then loaded ahead.
-    private var work: OwnedArray<Work>
+    var work: OwnedArray<Work>
     /// Each user's place in `work`.
-    private let places: ContiguousArray<Int32>
+    let places: ContiguousArray<Int32>
     private var pending: ContiguousArray<Pending>
-    private let judged: ServiceHistory<ProvidedService.Judge>
+    let judged: ServiceHistory<ProvidedService.Judge>
     private var unrecorded: ContiguousArray<Ended> = []
     private var droppedSource: ProvidedService.Source?
-    private var scripted: [Operation] = []
-    private var part = ScriptRunner.Part.prologue
+    var scripted: [Operation] = []
+    var part = ScriptRunner.Part.prologue
     var replicaPass: Int?
-    private(set) var latestTries = WaveOfTries()
+    var latestTries = WaveOfTries()
     /// A copy of the judge from the end of the load on, if the judge gets its history too late to plan second tries.
-    private var triesPlanner: ProvidedService.Judge?
-    private var rivals: RivalClients?
-    private(set) var raceReach: RaceReach?
+    var triesPlanner: ProvidedService.Judge?
+    var rivals: RivalClients?
+    var raceReach: RaceReach?
     private let promise: any ServicePromise
     /// Nil unless this generator puts the promise at stake in faults.
-    private var side: SideRequests<ProvidedService>?
-    private var stakedWrites: StakedWrites<Operation>?
-    private var removals: [Removals<Operation>] = []
+    var side: SideRequests<ProvidedService>?
+    var stakedWrites: StakedWrites<Operation>?
+    var removals: [Removals<Operation>] = []
 
     /// Only this is compiled for each driver. The rest is compiled for each service. Call only on the loop's queue.
     @inline(never)
@@ -197,7 +197,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     }
 
     @inline(never)
-    private func ended(
+    func ended(
         _ id: OperationID, _ completion: Completion<ProvidedService.Result>, at now: UInt64, in session: LoadSession
     ) {
         if completion.isMalformed { session.malformedAnswers += 1 }
@@ -237,180 +237,16 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         ended(OperationID(UInt64(user)), .indeterminate(.disconnected), at: now, in: session)
     }
 
-    /// Handles the completion of a scripted operation, a stake's or a deletion.
-    private func otherEnded(
-        _ id: OperationID, _ completion: Completion<ProvidedService.Result>, at now: UInt64, in session: LoadSession
-    ) {
-        if let request = side?.underWay[id.rawValue] {
-            if case .answered(let result) = completion, !ProvidedService.fits(result, request.note) {
-                return ended(id, .indeterminate(.malformedAnswer), at: now, in: session)
-            }
-            side?.underWay[id.rawValue] = nil
-            if case .indeterminate = completion { side?.leftovers.note(unanswered: request.operation) }
-            recordBesideLoad(client: request.client, request.note, completion, sent: request.sent, now, in: session)
-            return request.then(completion, now)
-        }
-        let isRemoval = id.rawValue >= Cleanup.firstID
-        let asked =
-            isRemoval
-            ? session.cleanup?.place(of: id).flatMap(removal(at:)) : session.scripts.place(of: id).map { scripted[$0] }
-        if case .answered(let result) = completion, let asked,
-            !ProvidedService.fits(result, ProvidedService.note(of: asked))
-        {
-            return ended(id, .indeterminate(.malformedAnswer), at: now, in: session)
-        }
-        var ending = ProvidedService.ending(of: completion)
-        if isRemoval { return session.cleanup?.ended(id, ending) ?? () }
-        let mustCommit = if case .secondTries = part { false } else { session.phase == .epilogue }
-        if mustCommit, case .answered(let result) = completion, ProvidedService.isAborted(result) {
-            ending = .failed(.overloaded)
-        }
-        // Most promises allow an old value for a while, so the read is repeated.
-        if part == .readsBack, case .answered(let result) = completion, side?.showsRewrite(result) == false {
-            ending = .failed(.overloaded)
-        }
-        if session.phase == .prologue, !ending.hasFailed { session.load.mayHaveWritten = true }
-        session.scripts.ended(id, ending, at: now) { place, sent in
-            let note = ProvidedService.note(of: scripted[place])
-            if case .answered(let result) = completion { noteReach(of: place, result) }
-            noteReplicaRead(at: place, ending, in: session)
-            recordBesideLoad(client: client(ofScripted: place), note, completion, sent: sent, now, in: session)
-        }
-    }
-
-    private func noteReplicaRead(at place: Int, _ ending: Ending, in session: LoadSession) {
-        var key = place
-        if case .replicaReads(let places, _) = part { key = places[place] } else if part != .epilogue { return }
-        switch ending {
-        case .answered, .declined:
-            let node = answerSource.node == AnswerLog.unknown ? nil : Int(answerSource.node)
-            session.replicaReads?.noteAnswer(to: key, by: node)
-        case .failed(let error), .indeterminate(let error): session.replicaReads?.noteFailure(of: key, error)
-        }
-    }
-
-    private func noteReach(of place: Int, _ result: ProvidedService.Result) {
-        guard case .secondTries = part, let node = rivals?.answerSource.node, node != AnswerLog.unknown else { return }
-        guard ProvidedService.kind(of: scripted[place]) != raceReach?.readingKind else { return }
-        raceReach?.noteTry(at: place, node: Int(node), isCommitted: !ProvidedService.isAborted(result))
-    }
-
-    @inline(never)
-    private func recordBesideLoad(
-        client: Int, _ note: ProvidedService.Note, _ completion: Completion<ProvidedService.Result>, sent: UInt64,
-        _ now: UInt64, in session: LoadSession
-    ) {
-        let user = plan.clients * plan.inFlight + clients.lowerBound + client
-        if let rivals { answerSource.node = rivals.answerSource.node }
-        record(client: client, user: user, note, completion, sent: sent, now, in: session)
-        triesPlanner?.record(client: client, user: user, note: note, completion: completion, sent: sent, received: now)
-        flushHistory()
-    }
-
     private func drawKind() -> Int {
         var source = droppedSource.take() ?? work[0].source
         defer { droppedSource = source }
         return ProvidedService.kind(of: source.nextNoted().operation)
     }
 
-    /// Without stakes, the last write before a loss of power may be to any key, and the epilogue reads only some.
-    private var mustReadAllKeys: Bool {
-        plan.losesPower && stakedWrites == nil && ProvidedService.Source.self is any RewritingSource.Type
-    }
-
-    var readsWritesOfBlackout: Bool { !mustReadAllKeys || plan.workload.keyCount <= BlackoutWrites.mostKeys }
-
-    var hasWitnesses: Bool { Operation.self is any WitnessedOperation.Type }
-
-    func sendBesideLoad(_ operations: [Any], avoiding busy: Set<Int>) {
-        side?.send(operations.compactMap { $0 as? Operation }, avoiding: busy)
-    }
-
-    private var readsAfterBlackout: [Operation] {
-        mustReadAllKeys && readsWritesOfBlackout ? ProvidedService.Source.pins(options: plan.workload) : []
-    }
-
-    /// - Parameter places: nil for all.
-    private func epilogue(at places: [Int]?) -> [Operation] {
-        let staked = (stakedWrites?.placed ?? []).map { $0.read }
-        let all = staked + readsAfterBlackout + ProvidedService.Source.epilogue(options: plan.workload)
-        return places?.map { all[$0] } ?? all
-    }
-
-    func prepare(_ part: ScriptRunner.Part) -> Int {
-        let staked = stakedWrites?.placed ?? []
-        self.part = part
-        if part == .epilogue, plan.hasSeveralClocks { triesPlanner = doubtingJudge as? ProvidedService.Judge }
-        scripted =
-            switch part {
-            case .prologue: staked.map { $0.write } + ProvidedService.Source.prologue(options: plan.workload)
-            case .pins: ProvidedService.Source.pins(options: plan.workload)
-            case .finalReads: ProvidedService.Source.finalReads(of: places.lazy.map { self.work[Int($0)].source })
-            case .epilogue: epilogue(at: nil)
-            case .replicaReads(let places, _): epilogue(at: places)
-            case .secondTries(let wave, let isEnding): secondTries(inWave: wave, isEnding: isEnding)
-            case .rewrites, .readsBack: side?.readsBack ?? []
-            }
-        return scripted.count
-    }
-
-    func noteObstacleToTries(_ reason: String?) { updateDoubtingJudge { $0.noteObstacleToTries(reason) } }
-
-    private func updateDoubtingJudge(_ change: (inout any DoubtingJudge) -> Void) {
-        judged.lock.withLock {
-            guard var judge = judged.judge as? any DoubtingJudge else { return }
-            change(&judge)
-            judged.judge = judge as? ProvidedService.Judge
-        }
-    }
-
-    func adoptRivals(of session: LoadSession) {
-        rivals = session.rivals
-        rivals?.onComplete { [unowned self, unowned session] id, completion, now in
-            guard let completion = completion as? Completion<ProvidedService.Result> else { return }
-            ended(id, completion, at: now, in: session)
-        }
-    }
-
-    var doubtingJudge: (any DoubtingJudge)? {
-        judged.lock.withLock { (triesPlanner ?? judged.judge) as? any DoubtingJudge }
-    }
-
-    private func secondTries(inWave wave: Int, isEnding: Bool) -> [Operation] {
-        raceReach?.endWave(races: latestTries.races)
-        latestTries = doubtingJudge?.secondTries(inWave: wave, isEnding: isEnding) ?? WaveOfTries()
-        return latestTries.operations.compactMap { $0 as? Operation }
-    }
-
-    func makeLockVisits() -> Visits? { side?.makeLockVisits() }
-
-    func expectPowerLoss() { side?.leftovers.expectLoss() }
-
-    func makeRecoveryVisits(isWide: Bool) -> [Visits] { side?.makeRecoveryVisits(isWide: isWide) ?? [] }
-
-    func sendScripted(_ place: Int, _ id: OperationID, at now: UInt64) {
-        if case .secondTries = part, let rivals {
-            return rivals.send(
-                scripted[place], id, by: client(ofScripted: place), at: now, after: latestTries.delays[place])
-        }
-        // Each attempt is a new write, to the key of the read at its place.
-        if part == .rewrites, let side { scripted[place] = side.rewrite(at: place) }
-        invoke(client(ofScripted: place), id, scripted[place], now)
-    }
-
-    private func client(ofScripted place: Int) -> Int {
-        if case .secondTries(let wave, _) = part, let rivals { return rivals.number(at: place, inWave: wave) }
-        if case .replicaReads(_, let client) = part { return client }
-        guard let replicaPass else { return place % clients.count }
-        // The client after the last one must have the next node too.
-        let count = clients.count < plan.nodes ? clients.count : clients.count / plan.nodes * plan.nodes
-        return (replicaPass + place) % count
-    }
-
     // MARK: The history
 
     @inline(__always)
-    private func record(
+    func record(
         client own: Int, user: Int, _ note: ProvidedService.Note, _ completion: Completion<ProvidedService.Result>,
         sent started: UInt64, _ received: UInt64, in session: LoadSession
     ) {
@@ -461,42 +297,5 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
                 client: own.client, user: work[place].number, note, .indeterminate(.timedOut), sent: own.sent, now,
                 in: session)
         }
-    }
-
-    // MARK: Removal
-
-    var knowsWrites: Bool { work.indices.allSatisfy { work[$0].source.knowsWrites } }
-
-    func prepareRemoval(ofOwnWrites: Bool) -> (count: Int, shellCommands: [String]) {
-        let loads = [plan.workload] + (0..<plan.clients).map(plan.load(ofClient:))
-        removals = []
-        for load in Set(loads).sorted(by: { "\($0.mix)" < "\($1.mix)" }) {
-            guard let list = ProvidedService.Source.removals(options: load) else { continue }
-            if !removals.contains(where: { $0.shellCommand == list.shellCommand }) { removals.append(list) }
-        }
-        var shellCommands = removals.map(\.shellCommand)
-        if ofOwnWrites, let own = ProvidedService.Source.removals(after: work.indices.map { work[$0].source }) {
-            removals = [own]
-        }
-        if let staked = stakedWrites?.placed {
-            let operations = staked.map { $0.removal }
-            let command = "(\(staked.map { $0.shellCommand }.joined(separator: "; ")))"
-            removals.append(Removals(count: staked.count, shellCommand: command) { operations[$0] })
-            shellCommands.append(command)
-        }
-        return (removals.reduce(0) { $0 + $1.count }, shellCommands)
-    }
-
-    func sendRemoval(_ place: Int, client: Int, _ id: OperationID, at now: UInt64) {
-        if let operation = removal(at: place) { invoke(client, id, operation, now) }
-    }
-
-    private func removal(at place: Int) -> Operation? {
-        var place = place
-        for list in removals {
-            if place < list.count { return list.operation(place) }
-            place -= list.count
-        }
-        return nil
     }
 }
