@@ -21,7 +21,7 @@ extension KeyValueJudge: ConvergingJudge {
         for write in history where write.valueLeft != nil && write.valueLeft == final[write.key] {
             if write.latestEffect >= origins[write.key]?.latestEffect ?? 0 { origins[write.key] = write }
         }
-        let rules = ReplicaRules(faults: faults, receipts: receipts)
+        let rules = ReplicaRules(faults: faults, receipts: receipts, clients: clientsOfSessions)
         let lost = history.filter { write in
             guard write.outcome == .ok, write.valueLeft != nil, final[write.key] != nil else { return false }
             guard let origin = origins[write.key] else { return true }

@@ -79,6 +79,9 @@ public struct KeyValueJudge: HistoryJudge {
                 invokedNanoseconds: sent, returnedNanoseconds: received))
     }
 
+    /// The client of each session. An operation in the history has its session in place of its client.
+    var clientsOfSessions: [UInt16: Int] { Dictionary(uniqueKeysWithValues: sessions.map { ($1, $0.client) }) }
+
     /// The number of a session, from 0 in order of appearance; `nil` when there are too many to be told apart.
     @inline(__always)
     private mutating func session(_ client: Int, _ user: Int) -> UInt16? {

@@ -14,8 +14,11 @@ struct ReplicaRules {
 
     private let faults: FaultTimes
     private let receipts: [Answer: StakeReceipt]
+    private let clients: [UInt16: Int]
 
-    init(faults: FaultTimes, receipts: [StakeReceipt]) {
+    /// - Parameter clients: the client of each session in the history.
+    init(faults: FaultTimes, receipts: [StakeReceipt], clients: [UInt16: Int]) {
+        self.clients = clients
         self.faults = faults
         self.receipts = Dictionary(receipts.map { (Answer(client: $0.client, time: $0.time), $0) }) { first, _ in first
         }
@@ -84,6 +87,6 @@ struct ReplicaRules {
     func node(of operation: KeyValueOperation) -> Int? { receipt(of: operation)?.node }
 
     private func receipt(of operation: KeyValueOperation) -> StakeReceipt? {
-        receipts[Answer(client: Int(operation.client), time: operation.returnedNanoseconds)]
+        clients[operation.client].flatMap { receipts[Answer(client: $0, time: operation.returnedNanoseconds)] }
     }
 }

@@ -109,6 +109,12 @@ struct ConvergenceTests {
         #expect(diverges(history, crash(of: dead, at: time), [receipt(at: 5_000, node: 1)]) == mustLast)
     }
 
+    @Test("a receipt finds its write, in whatever order the clients have begun")
+    func receiptOfLateClient() throws {
+        let history = try judge(secondAt: 5_000, by: 7, reads: [Self.first])
+        #expect(diverges(history, crash(of: 2, at: 6_000), [receipt(client: 7, at: 5_000, node: 1)]))
+    }
+
     @Test("a new key may take as long to spread, but must outlast a crash of several nodes", arguments: [false, true])
     func newKey(areSeveral: Bool) throws {
         let history = try judge(by: 0, reads: [ValueIdentity.absent])
