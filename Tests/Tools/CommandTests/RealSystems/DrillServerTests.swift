@@ -70,6 +70,21 @@ struct DrillServerTests {
         }
     }
 
+    @Test("a second command must strike, or bring a server back", arguments: Tier.sample(1, of: [false, true]))
+    func secondCommand(undoes: Bool) async throws {
+        try await OwnServers.with { own in
+            let port = try await own.redis()
+            let process = try await own.shell("redis-cli -p \(port) info | tr -d '\\r' | sed -n s/^process_id://p")
+            let stop = "kill -STOP \(process.filter(\.isNumber))"
+            let resume = "kill -CONT \(process.filter(\.isNumber))"
+            let faults =
+                undoes
+                ? ["500ms run: \(stop)", "2s run: \(resume)"] : ["0s run: \(stop); sleep 1; \(resume)", "3s run: true"]
+            let (result, record) = try await run("--connect 127.0.0.1:\(port) --duration 4s", faults: faults, in: own)
+            #expect(record?.faults.map { $0.failure == nil } == [true, undoes], "\(result)")
+        }
+    }
+
     @Test("an outage of the writes alone, and one that outlasts the window, fail the gate")
     func hiddenOutages() async throws {
         try await OwnServers.with { own in
