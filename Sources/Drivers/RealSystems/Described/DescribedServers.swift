@@ -97,6 +97,9 @@ final class DescribedServers: ServerGroup {
         recallTime.store(MonotonicClock.now(), ordering: .relaxed)
     }
 
+    /// Whether the faults are over, and the final reads are about to begin or have begun.
+    var hasRecalledClients: Bool { recallTime.load(ordering: .relaxed) != 0 }
+
     func note(_ fault: Fault) throws {
         if case .client(let client, let own) = fault { try adapters.value?.apply(own, toClient: client) }
         if let node = fault.killedNode { rejoining.update { _ = $0.killed.insert(Int(node.rawValue)) } }

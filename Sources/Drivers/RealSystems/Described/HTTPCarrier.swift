@@ -132,6 +132,8 @@ final class HTTPCarrier: Carrier {
             }
             redirects += 1
             let isCut = carrier.seat.isCut(from: target.node)
+            // After the faults, a cut only keeps a read at its node. Another attempt would get the same redirect.
+            if isCut, carrier.servers.hasRecalledClients { work.restart = nil }
             guard redirects <= HTTPCarrier.mostRedirects, !isCut else {
                 return connection.refuse(
                     work, .notDone(isCut ? .unreachable : .noLeader, "its redirects lead to no node that serves"))

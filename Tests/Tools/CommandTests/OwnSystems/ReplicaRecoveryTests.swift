@@ -59,6 +59,14 @@ struct ReplicaRecoveryTests {
         #expect(run.records.first?.verdict.isCorrect == true, "\(run.result.testDescription)")
     }
 
+    @Test("and a replica that sends some reads to another, which is asked once for each", .enabled(if: Tier.isAll))
+    func redirects() async throws {
+        let run = try await run(flaw: "redirecting", Self.crash)
+        let record = try #require(run.records.first, "\(run.result.testDescription)")
+        let redirects = record.serverErrors?.first { $0.text.contains("redirects") }?.count ?? 0
+        #expect(record.verdict.isCorrect && (1..<2_000).contains(redirects), "\(run.result.testDescription)")
+    }
+
     @Test(
         "a system that recovers only in part has no verdict",
         arguments: Tier.sample(

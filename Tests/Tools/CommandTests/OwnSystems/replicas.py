@@ -3,6 +3,7 @@
 $FLAW is one of these:
     none
     no-log         still sound: replicas send all that they have every 0.3 s, and a crash loses the rest
+    redirecting    still sound: a restarted replica 0 sends the reads of half of the keys to replica 1
     no-repair      a write that a replica has missed is never sent again
     shedding       the same, and a restarted replica refuses the reads of keys that it lacks
     new-keys-only  only the first write of a key is sent again
@@ -134,6 +135,8 @@ class Handler(BaseHTTPRequestHandler):
             return self.answer(503)
         if FLAW == "slow-no-rejoin" and os.environ["ID"] == "0" and re.search(r"p[5-9]\d$", self.path):
             time.sleep(1.2)
+        if FLAW == "redirecting" and os.environ["ID"] == "0" and is_restarted and self.path.endswith(tuple("02468")):
+            return self.answer(307, location=f"http://{os.environ['ADDRESSES'].split(',')[1]}{self.path}")
         value = values.get(self.path, [0, ""])[1]
         return self.answer(200, value) if value else self.answer(404)
 
@@ -161,8 +164,10 @@ class Handler(BaseHTTPRequestHandler):
     def body(self):
         return self.rfile.read(int(self.headers.get("Content-Length", 0))).decode()
 
-    def answer(self, status, body=""):
+    def answer(self, status, body="", location=None):
         self.send_response_only(status)
+        if location:
+            self.send_header("Location", location)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
         self.wfile.write(body.encode())
