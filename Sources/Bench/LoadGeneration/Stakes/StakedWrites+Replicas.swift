@@ -8,6 +8,8 @@ struct ReplicaStakes<Operation> {
     /// An overwrite or a delete of a key that exists already.
     struct Change {
         let stake: StakedWrite<Operation>
+        /// The other kinds of change for the same key.
+        let sequels: [StakedWrite<Operation>]
         let client: Int
     }
 
@@ -45,7 +47,7 @@ struct ReplicaStakes<Operation> {
 extension StakedWrites {
     private typealias Change = ReplicaStakes<Operation>.Change
 
-    private enum Purpose {
+    enum Purpose {
         /// Writes just after a fault has taken effect.
         case test
         /// Writes until the next strike.
@@ -55,7 +57,7 @@ extension StakedWrites {
     /// A fault may be short, and replicas may act in another way once they have noticed it.
     private static var testDelays: [UInt64] { [.milliseconds(50), .milliseconds(300)] }
     /// The pause between two old writes of a key. Replicas may order them by a coarse clock.
-    private static var tickNanoseconds: UInt64 { .milliseconds(20) }
+    static var tickNanoseconds: UInt64 { .milliseconds(20) }
     private static var leastGapNanoseconds: UInt64 { .milliseconds(100) }
     /// How many writes a tick reads back, and among how many of the latest it draws them.
     private static var readsBack: (count: Int, among: Int) { (16, 1_000) }
@@ -133,6 +135,7 @@ extension StakedWrites {
                 replicas.latestTest += 2
                 writeThroughEachNode(for: .test, test: replicas.latestTest)
                 makeChanges(test: replicas.latestTest + 1)
+                startWandering(for: .test)
             }
         }
     }
@@ -154,10 +157,11 @@ extension StakedWrites {
             fillReserve()
             var isFirstAnswer = true
             writeThroughEachNode(for: .tick) { [self] in
-                let isRipe = replicas.reserve.count > Self.reserve.least && replicas.reserve[0].spreadTime < due
-                if isFirstAnswer, isRipe { makeChanges() }
-                if isFirstAnswer { readBack() }
+                guard isFirstAnswer else { return }
                 isFirstAnswer = false
+                if replicas.reserve.count > Self.reserve.least, replicas.reserve[0].spreadTime < due { makeChanges() }
+                startWandering(for: .tick)
+                readBack()
             }
         }
     }
@@ -177,7 +181,7 @@ extension StakedWrites {
     }
 
     /// Each strike frees further series, so that the last faults still get some. Empty if there is none at present.
-    private func series(for purpose: Purpose) -> [Stake] {
+    func series(for purpose: Purpose) -> [Stake] {
         let freed = 2_000 * min(replicas.strikes, plan.faults.count) / max(1, plan.faults.count)
         guard hasSpareSeries || !plan.losesPower, replicas.series < freed + (purpose == .test ? 2_000 : 1_000) else {
             return []
@@ -222,14 +226,20 @@ extension StakedWrites {
     private func keysToChange(by client: Int) -> [(first: Stake, change: Change)] {
         kindsOfChanges.compactMap { kind in
             let own = series(for: .test)
-            return own.indices.contains(kind) ? (own[0], Change(stake: own[kind], client: client)) : nil
+            guard own.indices.contains(kind) else { return nil }
+            let sequels = kindsOfChanges.filter { $0 != kind }.map { own[$0] }
+            return (own[0], Change(stake: own[kind], sequels: sequels, client: client))
         }
     }
 
     private func makeChanges(test: Int? = nil) {
         guard !replicas.reserve.isEmpty else { return }
         for change in replicas.reserve.removeFirst().changes {
-            write([change.stake], by: change.client, test: test) { _ in }
+            if test == nil, Bool.random(using: &replicas.sampler) {
+                wander([change.stake] + change.sequels, from: change.client)
+            } else {
+                write([change.stake], by: change.client, test: test) { _ in }
+            }
         }
     }
 }

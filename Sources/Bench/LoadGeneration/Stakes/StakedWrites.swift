@@ -96,6 +96,7 @@ final class StakedWrites<Operation>: Stakes {
         // After the first fault the servers may be down, and waiting would prolong that.
         deadline = now + waitNanoseconds + (latest == 0 ? .milliseconds(230) : 0)
         latest = now
+        if stakesEachKind { startWandering(for: .test) }
         let chains = [[next]] + (stakesEachKind ? chainsOfOtherKinds() : [])
         var open = chains.count
         for chain in chains {

@@ -77,6 +77,8 @@ struct ReplicaRecoveryTests {
                 ("first-wins", blackout, "lacked an acknowledged write"),
                 ("no-deletes", blackout, "lacked an acknowledged write"),
                 ("new-keys-only", crash, "the nodes disagreed"),
+                ("first-hint", crash, "the nodes disagreed"),
+                ("own-wins", cut, "the nodes disagreed"),
                 ("no-tombstones", crash, "the nodes disagreed"),
                 ("old-tombstones", twoCrashes, "lacked an acknowledged write"),
                 ("old-tombstones", longCommand, "lacked an acknowledged write"),

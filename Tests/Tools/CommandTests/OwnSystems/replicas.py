@@ -7,6 +7,8 @@ $FLAW is one of these:
     no-repair      a write that a replica has missed is never sent again
     shedding       the same, and a restarted replica refuses the reads of keys that it lacks
     new-keys-only  only the first write of a key is sent again
+    first-hint     of the writes of a key that wait for a replica, only the first is sent
+    own-wins       a replica ignores a write that comes late, if it took one of that key at about the same time
     no-tombstones  a delete is never sent again
     old-tombstones a delete is forgotten after 1 s
     no-rejoin      a restarted replica refuses all clients
@@ -58,6 +60,8 @@ if FLAW == "restamping":
 unsent = {peer: dict(values) for peer in os.environ["OTHER_PEERS"].split(",") if peer}
 overwritten = set()
 spread = {}
+own_writes = {}
+failing_peers = set()
 deaf_until = time.monotonic() + 1 if FLAW == "briefly-deaf" and is_restarted else 0
 guard = threading.Lock()
 
@@ -69,6 +73,11 @@ def merge(key, version):
         values[key] = version
         if FLAW != "no-log" and (FLAW != "one-log" or not is_restarted):
             log.write(json.dumps([key, version]) + "\n")
+
+
+def keeps_own(key, version):
+    is_late = version[0] < time.monotonic_ns() - 2 * 10**8
+    return FLAW == "own-wins" and is_late and own_writes.get(key, 0) > version[0] - 2 * 10**9
 
 
 def is_sent_again(key):
@@ -110,8 +119,10 @@ def push(peer):
             if batch:
                 connection.request("POST", "/", json.dumps(batch))
                 connection.getresponse()
+                failing_peers.discard(peer)
         except (OSError, http.client.HTTPException):
             with guard:
+                failing_peers.add(peer)
                 unsent[peer] = {key: batch[key] for key in batch if is_sent_again(key)} | unsent[peer]
         connection.close()
 
@@ -124,7 +135,8 @@ class Handler(BaseHTTPRequestHandler):
         batch = json.loads(self.body())
         with guard:
             for key, version in batch.items():
-                merge(key, version)
+                if not keeps_own(key, version):
+                    merge(key, version)
             spread.update(batch)
         self.answer(200)
 
@@ -157,8 +169,10 @@ class Handler(BaseHTTPRequestHandler):
             return self.answer(500)
         with guard:
             merge(self.path, version)
-            for batch in unsent.values():
-                batch[self.path] = version
+            own_writes[self.path] = version[0]
+            for peer, batch in unsent.items():
+                if FLAW != "first-hint" or peer not in failing_peers or self.path not in batch:
+                    batch[self.path] = version
         return self.answer(200)
 
     def body(self):
