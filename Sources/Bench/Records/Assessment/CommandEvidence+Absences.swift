@@ -5,24 +5,43 @@ extension CommandEvidence {
     /// A busy machine delays a look for less than this.
     private static let leastAbsenceNanoseconds = UInt64.milliseconds(500)
 
+    /// How long after a command's end its server may return. A supervisor may be the cause of a later return.
+    private static let returnNanoseconds = UInt64.seconds(3)
+
     /// The position among the commands of the first that has done neither.
     var firstUnnoticed: Int? {
         var open = absencesToUndo
-        for place in commands.indices where !hasStruck(place) {
-            let opening = commands[place].opening
-            guard let undone = open.first(where: { $0.span.contains(opening) && $0.hasEnded }) else {
-                let isOwed = open.contains { $0.span.contains(opening) }
-                if endsOutage(place) || (namesStruckServer(place) && !isOwed) { continue }
-                return place
+        var unnoticed: Int?
+        // A return after this time may be the next command's.
+        var limit = UInt64.max
+        for place in commands.indices.reversed() {
+            let command = commands[place]
+            var nextLimit = command.opening
+            defer { limit = nextLimit }
+            guard !hasStruck(place), !endsOutage(place) else { continue }
+            let undone = open.last {
+                let end = $0.span.upperBound
+                let isPrompt = end - min(end, Self.returnNanoseconds) <= command.span.upperBound
+                return $0.span.contains(command.opening) && $0.hasEnded && end <= limit && isPrompt
             }
-            open.removeAll { $0.server == undone.server && $0.span.upperBound == undone.span.upperBound }
+            if let undone {
+                open.removeAll { $0.server == undone.server && $0.span.upperBound == undone.span.upperBound }
+                // Slow servers return in the order of their commands, and about as far apart.
+                let gap = command.opening - commands[max(0, place - 1)].opening
+                nextLimit = max(nextLimit, undone.span.upperBound - gap / 2)
+            } else if !namesStruckServer(place) || lostServer(before: place) != nil {
+                unnoticed = place
+            }
         }
-        return nil
+        return unnoticed
     }
 
     /// A server that an earlier command has struck, and that was still away at the end.
-    func lostServer(before place: Int) -> String? {
-        absencesToUndo.first { !$0.hasEnded && $0.span.contains(commands[place].opening) }?.server
+    func lostServer(before place: Int) -> String? { awaited(by: place).first { !$0.hasEnded }?.server }
+
+    /// The absences that a command may be meant to end.
+    func awaited(by place: Int) -> [ServerAbsence] {
+        absencesToUndo.filter { $0.span.contains(commands[place].opening) }
     }
 
     /// Those that had begun before a command, and hadn't ended.

@@ -38,6 +38,13 @@ struct CommandEvidence {
         if let server = lostServer(before: place) {
             return (place, "it struck nothing that could be seen, and \(server) didn't come back")
         }
+        if let server = awaited(by: place).first?.server {
+            return (
+                place,
+                "it struck nothing that could be seen, and \(server) didn't return soon after it; "
+                    + "if it starts that server, make it wait until that is up"
+            )
+        }
         let advice =
             commands.count == 1
             ? "if that is intended, add --drill-evidence exit-code"

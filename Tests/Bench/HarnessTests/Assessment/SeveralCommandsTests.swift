@@ -35,9 +35,11 @@ struct SeveralCommandsTests {
     }
 
     @Test(
-        "a command may bring a server back, however late that shows", arguments: [Presence.closed, .silent, .refusing])
+        "a command may bring a server back", arguments: [Presence.closed, .silent, .refusing])
     func undoes(depth: Presence) throws {
-        #expect(missed(try drill(at: [200, 2_000], [("a", depth, 300..<9_000)])) == nil)
+        #expect(missed(try drill(at: [200, 2_000], [("a", depth, 300..<4_000)])) == nil)
+        let late = try drill(at: [200, 2_000], [("a", depth, 300..<6_000)])
+        #expect(late.assessed.faults[1].failure?.contains("make it wait") == true)
         let lost = try drill(at: [200, 2_000], [("a", depth, 300..<Self.forever)])
         #expect(lost.assessed.faults[1].failure?.contains("a didn't come back") == true)
         #expect(lost.awaitedServer == "a")
@@ -46,8 +48,15 @@ struct SeveralCommandsTests {
     @Test("each return counts for one command, and the end of an election for none")
     func oneReturn() throws {
         let starts: [UInt64] = [200, 1_200, 2_200]
-        #expect(missed(try drill(at: starts, [("a", .closed, 300..<2_400), ("b", .refusing, 400..<1_500)])) == 2)
+        #expect(missed(try drill(at: starts, [("a", .closed, 300..<2_400), ("b", .refusing, 400..<1_500)])) == 1)
         #expect(missed(try drill(at: starts, [("a", .closed, 300..<1_400), ("b", .closed, 300..<2_400)])) == nil)
+    }
+
+    @Test("servers that return after a later command count for that, unless they return as far apart as the commands")
+    func slowReturns() throws {
+        let starts: [UInt64] = [200, 1_200, 2_200]
+        #expect(missed(try drill(at: starts, [("a", .closed, 300..<2_400), ("b", .closed, 300..<2_450)])) == 1)
+        #expect(missed(try drill(at: starts, [("a", .closed, 300..<2_700), ("b", .closed, 300..<3_700)])) == nil)
     }
 
     @Test("a short stall is no strike, nor one like a stall before the commands")
@@ -78,6 +87,7 @@ struct SeveralCommandsTests {
     func struckServer() throws {
         let text = "./start $COORDBENCH_STRUCK"
         #expect(missed(try drill(at: [200, 2_000], [], failing: [300..<700], text: text)) == nil)
+        #expect(missed(try drill(at: [200, 2_000], [("a", .closed, 300..<9_000)], text: text)) == nil)
         #expect(missed(try drill(at: [200, 2_000], [("a", .closed, 300..<Self.forever)], text: text)) == 1)
     }
 
