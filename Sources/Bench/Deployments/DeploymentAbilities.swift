@@ -1,5 +1,4 @@
 import ProtocolKit
-import Records
 
 /// The parts of a ``Deployment`` that only coordbench's own have. Each is nil if the deployment lacks it.
 @_documentation(visibility: internal)
@@ -18,8 +17,10 @@ public struct DeploymentAbilities {
     package let shared: (any SharedDeployment)?
     /// Asks running servers who leads, from any thread; empty during an election, or if they don't say.
     package var findLeaders: (@Sendable () -> [SeenLeader])?
-    /// Looks at one of the addresses from any thread, for about a second at most. It changes nothing on the server.
-    package var presence: (@Sendable (_ member: Int) -> Presence)?
+    /// Gives a probe for each address, in their order, and then for the servers that those name.
+    package var presenceProbes: (() -> [PresenceProbe])?
+    /// Whether running servers replace a lost leader by themselves.
+    package var electsLeader = true
     /// The addresses under `--connect` that get the load, if some are left out, as those are that were down.
     package var presentAddresses: [String]?
     /// Whether clients stay with a member that fails, because the promise holds only then.

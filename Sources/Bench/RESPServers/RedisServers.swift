@@ -89,7 +89,7 @@ final class RedisServers: SharedDeployment, ObservingDeployment, @unchecked Send
 
     var abilities: DeploymentAbilities {
         var abilities = DeploymentAbilities(shared: isSweepable ? self : nil)
-        abilities.presence = { [addresses] in Presence(pinging: addresses[$0]) }
+        abilities.presenceProbes = { [addresses] in addresses.map(PresenceProbe.init(pinging:)) }
         if skipsServers { abilities.presentAddresses = names }
         // Among several servers of any kind, the first needn't lead.
         if watched.count == 1, case let only = addresses[0], only.port != 0 {

@@ -175,7 +175,7 @@ final class LocalNodes: ObservingDeployment, @unchecked Sendable {  // only `inc
             surround: surround, snapshots: { [self] in tally.snapshots(endingAfter: $0) })
         abilities.term = { [self] in term }
         abilities.withholdSyncs = withholdSyncs
-        abilities.presence = { [addresses] in Presence(pinging: addresses[$0]) }
+        abilities.presenceProbes = { [addresses] in addresses.map(PresenceProbe.init(pinging:)) }
         guard ranks == nil else { return abilities }
         abilities.memberFiles = addresses.indices.map {
             MemberFiles(data: starts.launch.folder(of: $0), output: starts.output(of: $0))

@@ -14,6 +14,7 @@ extension ClusterTrial {
         target.lossRole = environment.isSearch ? .sampled : furtherLosses == nil ? .planned : .repeatable
         let commands = CommandWatch(windowStart: start) { [load] in load.status().serverErrors }
         target.commandWatch = commands
+        seen.load?.electsLeader = deployment.abilities.electsLeader
         if plan.needsSignOfCommands {
             presences = PresenceWatch(of: deployment, names: plan.connect, windowStart: start)
         }
@@ -31,6 +32,11 @@ extension ClusterTrial {
         seen.load?.commands = commands.finish(ends: target.drill.endTimes)
         load.tell(.reconnect)
         if plan.isDrill, let warning = target.drill.warning(about: seen.faults) { environment.note(warning) }
+        // The wait for servers that it should have brought back may take minutes.
+        if let failed = seen.faults.first(where: { $0.form == nil && $0.wasReached == false }), let why = failed.failure
+        {
+            environment.interruption.report("'\(failed.fault)' has failed: \(why)")
+        }
         if let notice = target.drill.noticeOfRunningCommands { environment.note(notice) }
     }
 

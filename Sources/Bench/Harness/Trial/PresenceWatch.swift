@@ -1,5 +1,6 @@
 import Deployments
 import Dispatch
+import LoopbackRuntime
 import Measurement
 import RESPServers
 import Records
@@ -7,36 +8,65 @@ import Synchronization
 
 /// Notes when servers go away and come back during the user's commands. The load's clients may have turned to others.
 final class PresenceWatch: Sendable {
-    private static let pauseMilliseconds = 200
+    private struct Server {
+        var log: AbsenceLog
+        /// When the look began that is under way.
+        var asked: UInt64?
+    }
 
-    private let logs: Mutex<[AbsenceLog]>
-    private let isStopped = DispatchSemaphore(value: 0)
+    /// A look that has waited this long shows a silence before it ends.
+    private static let silenceNanoseconds = UInt64.seconds(1)
+
+    private let windowStart: UInt64
+    private let servers: Mutex<[Server]>
+    private let isStopped = Atomic(false)
     private let looking = DispatchGroup()
 
     /// - Parameter names: those of the addresses under `--connect`; empty for nodes.
     init(of deployment: any Deployment, names: [String], windowStart: UInt64) {
-        let addresses = deployment.addresses
-        let look = deployment.abilities.presence ?? { Presence(connectingTo: addresses[$0]) }
-        logs = Mutex(addresses.indices.map { AbsenceLog(of: names.indices.contains($0) ? names[$0] : "node \($0)") })
-        let time: @Sendable () -> UInt64 = { max(windowStart, MonotonicClock.now()) - windowStart }
+        let probes =
+            deployment.abilities.presenceProbes?() ?? deployment.addresses.map(PresenceProbe.init(connectingTo:))
+        let logs = probes.enumerated().map { place, probe in
+            let listed = names.indices.contains(place) ? names[place] : "node \(place)"
+            return AbsenceLog(of: probe.unlistedAddress ?? listed, hasAnswered: probe.unlistedAddress == nil)
+        }
+        self.windowStart = windowStart
+        servers = Mutex(logs.map { Server(log: $0) })
         // A silent server must not delay the looks at the others.
-        for server in addresses.indices {
-            DispatchQueue(label: "coordbench.presence").async(group: looking) { [self] in
-                repeat {
-                    let asked = time()
-                    let presence = look(server)
-                    logs.withLock { $0[server].note(presence, asked: asked, answered: time()) }
-                } while isStopped.wait(timeout: .now() + .milliseconds(Self.pauseMilliseconds)) == .timedOut
-                isStopped.signal()
-            }
+        for (place, probe) in probes.enumerated() {
+            DispatchQueue(label: "coordbench.presence").async(group: looking) { [self] in watch(place, with: probe) }
         }
     }
 
-    var absences: [ServerAbsence] { logs.withLock { $0.flatMap(\.absences) } }
+    var absences: [ServerAbsence] {
+        servers.withLock { $0 }.flatMap { server in
+            var log = server.log
+            if let asked = server.asked, now > asked + Self.silenceNanoseconds {
+                log.note(.silent, asked: asked, answered: now)
+            }
+            return log.absences
+        }
+    }
 
     /// Ends the watch, and waits for its last looks.
     func stop() {
-        isStopped.signal()
+        isStopped.store(true, ordering: .relaxed)
         looking.wait()
+    }
+
+    private var now: UInt64 { max(windowStart, MonotonicClock.now()) - windowStart }
+
+    private func watch(_ place: Int, with probe: PresenceProbe) {
+        let isOver: @Sendable () -> Bool = { [self] in isStopped.load(ordering: .relaxed) }
+        while !isOver() {
+            let asked = now
+            servers.withLock { $0[place].asked = asked }
+            let presence = probe.look(isOver)
+            servers.withLock {
+                $0[place].log.note(presence, asked: asked, answered: now)
+                $0[place].asked = nil
+            }
+            if !isOver() { Pause.milliseconds(200) }
+        }
     }
 }

@@ -69,10 +69,8 @@ extension CommandEvidence {
 
     /// The others may lose their leader some time after a strike, and a server that returns may stall once more.
     private func isAftermath(_ absence: ServerAbsence, at place: Int) -> Bool {
-        let time = absence.span.lowerBound
-        return absences(before: place).contains {
-            $0.depth < absence.depth
-                && ($0.server == absence.server || time < $0.span.lowerBound + 2 * Self.afterglowNanoseconds)
+        absences(before: place).contains {
+            $0.depth < absence.depth && ($0.server == absence.server || absence.depth == .refusing)
         }
     }
 

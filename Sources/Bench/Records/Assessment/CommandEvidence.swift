@@ -8,17 +8,21 @@ struct CommandEvidence {
     private static let leastOutageNanoseconds = UInt64.milliseconds(200)
     /// How long another fault may take to show, or to wear off.
     static let afterglowNanoseconds = UInt64.seconds(1)
+    /// How late a new leader may be noticed.
+    private static let leaderLagNanoseconds = UInt64.seconds(2)
 
     let record: TrialRecord
     let commands: [CommandObservation]
     let absences: [ServerAbsence]
     /// When the first command began.
-    let start: UInt64
+    private let start: UInt64
+    private let electsLeader: Bool
 
     init(_ record: TrialRecord, _ load: LoadObservation?) {
         self.record = record
         commands = load?.commands ?? []
         absences = load?.absences ?? []
+        electsLeader = load?.electsLeader != false
         start = commands.first?.span.lowerBound ?? 0
     }
 
@@ -31,8 +35,10 @@ struct CommandEvidence {
                 commands.count - 1, "a command was still running at the window's end, and no clear outage had begun"
             )
         }
-        // The clients of a repeat wait while its commands run, and so notice nothing.
-        guard record.plan.needsSignOfCommands, !record.plan.isQuietRepeat, let place = firstUnnoticed else {
+        // The clients of a repeat wait while its commands run, and so notice nothing. A violation is effect enough.
+        guard record.plan.needsSignOfCommands, !record.plan.isQuietRepeat, !record.verdict.isViolated,
+            let place = firstUnnoticed
+        else {
             return nil
         }
         if let server = lostServer(before: place) {
@@ -84,7 +90,9 @@ struct CommandEvidence {
         let struck = serversOfOtherFaults(before: place)
         return errors.compactMap { error in
             let isAlike = { (other: ServerErrorRecord) in other.server == error.server && other.text == error.text }
-            guard !struck.contains(error.server), !commands[0].earlierErrors.contains(where: isAlike) else {
+            // The error of an unlisted server has its address in its text.
+            let isStruck = struck.contains { $0 == error.server || error.text.contains($0) }
+            guard !isStruck, !commands[0].earlierErrors.contains(where: isAlike) else {
                 return nil
             }
             let earlier = commands[place].earlierErrors.first(where: isAlike)?.count ?? 0
@@ -116,15 +124,23 @@ struct CommandEvidence {
         return errors.contains { ServerErrorRecord.isClosedPort($0.text) }
     }
 
-    /// The first election after an earlier strike is that strike's, even if it ends late.
     private func hasNewLeader(_ place: Int) -> Bool {
+        let command = commands[place]
         let times = (record.disruptions?.leaders ?? []).map(\.afterNanoseconds)
-        let own = times.count { follows(place, $0) }
-        let opening = commands[place].opening
-        let isElecting = absences(before: place).contains { absence in
-            absence.depth == .refusing && !times.contains { (absence.span.lowerBound...opening).contains($0) }
+        let own = times.filter { follows(place, $0) }
+        let lacksLeader = wholeOutages.contains { outage in
+            let isRecent = outage.toNanoseconds + Self.leaderLagNanoseconds > command.opening
+            guard isRecent, outage.fromNanoseconds < command.opening, followsCommand(outage) else { return false }
+            let earliest = outage.fromNanoseconds - min(outage.fromNanoseconds, Self.afterglowNanoseconds)
+            return !follows(command, outage) && standsOut(outage, from: [])
+                && !times.contains { (earliest..<command.opening).contains($0) }
         }
-        return own > (isElecting ? 1 : 0)
+        guard lacksLeader else { return !own.isEmpty }
+        // An earlier command has left the servers without a leader. Only some wait for a command that names the next.
+        guard electsLeader else {
+            return own.contains { $0 - min($0, Self.leaderLagNanoseconds) <= command.span.upperBound }
+        }
+        return own.count > 1
     }
 
     /// Whether the latest fault before a time is this command, or has come together with it.

@@ -83,6 +83,8 @@ package struct LoadObservation: Sendable {
     package var commands: [CommandObservation] = []
     /// What looks at the servers have shown beside those commands.
     package var absences: [ServerAbsence] = []
+    /// Whether the servers replace a lost leader by themselves.
+    package var electsLeader = true
     /// The service of each kind of operation on each side; empty in a trial without faults.
     package var service: [KindService] = []
     /// The kinds whose service was back when the load went on after the window.

@@ -33,12 +33,15 @@ package struct AbsenceLog: Sendable {
 
     package private(set) var absences: [ServerAbsence] = []
     private let server: String
-    /// Some servers never serve a look, so the first can only show that one doesn't answer.
-    private var presence = Presence.refusing
+    private var presence: Presence
     /// How long the latest prompt answer took; nil before the first.
     private var latency: UInt64?
 
-    package init(of server: String) { self.server = server }
+    /// - Parameter hasAnswered: whether it is known to have answered before. Some servers never serve a look.
+    package init(of server: String, hasAnswered: Bool = true) {
+        self.server = server
+        presence = hasAnswered ? .refusing : .closed
+    }
 
     package mutating func note(_ seen: Presence, asked: UInt64, answered: UInt64) {
         let isLate = latency.map { answered - asked > max(Self.leastPatience, 4 * $0) } ?? false

@@ -54,6 +54,10 @@ extension DescribedServers {
         connect(to: endpoints[member], member, seat, call) { _ in call.answer(true) }
     }
 
+    func unlistedServers(_ control: Control) -> [(address: String, look: ServerLook)] {
+        lent?.servers.unlistedServers(control) ?? []
+    }
+
     private func ownStatus(of member: Int, _ seat: Seat, _ call: Call<MemberStatus>) {
         if let nodes {
             guard nodes.isReady(member) else {

@@ -286,6 +286,8 @@ final class PostgreSQLInspector: Inspector, @unchecked Sendable {  // one thread
 
 extension PostgreSQLServers {
     /// The load's own connections find the primary.
+    var electsLeader: Bool { false }
+
     func leaders(_ control: Control) -> [SeenLeader] {
         writers.map { SeenLeader(identity: "\($0)", at: endpoints[$0]) }
     }

@@ -190,6 +190,8 @@ final class RedisInspector: Inspector, @unchecked Sendable {  // one thread at a
 }
 
 extension RedisNodes {
+    var electsLeader: Bool { !topology.value.guides.isEmpty }
+
     func leaders(_ control: Control) -> [SeenLeader] {
         let found = topology.value
         let primaries: [RedisNode]

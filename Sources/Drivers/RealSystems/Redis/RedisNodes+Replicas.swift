@@ -55,6 +55,17 @@ extension RedisNodes: ReplicatedServers {
         return layout.members.allSatisfy { found.contains($0) }
     }
 
+    func unlistedServers(_ control: Control) -> [(address: String, look: ServerLook)] {
+        let named = holders + (topology.value.mode == .sentinel ? (try? replicas(control)) ?? [] : [])
+        let unlisted = named.filter { node in !endpoints.contains { $0.address == node.endpoint.address } }
+        return unlisted.map { node in
+            let look: ServerLook = { [self] seat, call in
+                route(seat, to: node, for: .guide).use(call) { $0.ask(["PING"], call) { _ in call.answer(true) } }
+            }
+            return ("\(node.endpoint.address)", look)
+        }
+    }
+
     private func replicas(_ control: Control) throws -> [RedisNode] {
         let given = endpoints.indices.map(node)
         switch topology.value.mode {

@@ -88,9 +88,12 @@ final class Control: Sendable {
     }
 
     /// Asks servers at the same time, each on new connections. A request to stop shortens the limit to a second.
+    ///
+    /// - Parameter isStopped: tells that the answers are no longer wanted.
     @inline(never) @_semantics("optimize.sil.specialize.generic.never")
     func askEach<Value: Sendable>(
-        _ servers: [Int], within limit: UInt64, _ body: @escaping @Sendable (_ server: Int, Seat, Call<Value>) -> Void
+        _ servers: [Int], within limit: UInt64, isStopped: () -> Bool = { false },
+        _ body: @escaping @Sendable (_ server: Int, Seat, Call<Value>) -> Void
     ) -> [Result<Value, Failure>] {
         let outcomes = Outcomes<Value>(count: servers.count)
         hub.loop.perform { [hub] in
@@ -109,7 +112,7 @@ final class Control: Sendable {
         while outcomes.left.wait(timeout: .now() + .milliseconds(20)) == .timedOut {
             let now = MonotonicClock.now()
             if isCancelled() { end = min(end, now + .seconds(1)) }
-            if now >= end { hub.loop.perform { for call in outcomes.calls { call.expire() } } }
+            if now >= end || isStopped() { hub.loop.perform { for call in outcomes.calls { call.expire() } } }
         }
         return hub.loop.ask { outcomes.all.compactMap { $0 } }
     }

@@ -144,6 +144,8 @@ protocol ServerGroup: AnyObject, Sendable {
     func status(of member: Int, _ seat: Seat, _ call: Call<MemberStatus>)
     /// Asks a member something that changes nothing, and says whether it serves.
     func look(at member: Int, _ seat: Seat, _ call: Call<Bool>)
+    /// The servers that hold data and aren't among the ``endpoints``, each with such a question.
+    func unlistedServers(_ control: Control) -> [(address: String, look: ServerLook)]
     /// Makes room for the load, and checks that all servers serve the same data.
     func prepare(_ control: Control) throws
     /// Finds out what drivers need, on a rank that makes load on servers that rank 0 has prepared.
@@ -196,16 +198,6 @@ extension ServerGroup {
     func note(_ fault: Fault) {}
     var removalAdvice: String? { "remove them by hand" }
     func leave() {}
-
-    func look(at member: Int, _ seat: Seat, _ call: Call<Bool>) {
-        let question = Call<MemberStatus>(seat.hub, started: call.started) { outcome in
-            switch outcome {
-            case .success(let status): call.answer(status.isServing)
-            case .failure(let failure): call.fail(failure)
-            }
-        }
-        status(of: member, seat, question)
-    }
 
     func doubt(aboutLeaderIn statuses: [MemberStatus]) -> String? {
         let leader = statuses[MemberStatus.leader(among: statuses) ?? 0].identity

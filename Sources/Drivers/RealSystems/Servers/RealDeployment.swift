@@ -121,16 +121,6 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
         control.askEach(members, within: limit) { [direct] in direct.status(of: $0, $1, $2) }
     }
 
-    private func presence(of member: Int) -> Presence {
-        let limit = .seconds(1) + 6 * request.plan.paceOfSurroundings.nanoseconds
-        switch control.askEach([member], within: limit, { [direct] in direct.look(at: $0, $1, $2) })[0] {
-        case .success(let serves): return serves ? .serving : .refusing
-        case .failure(let failure):
-            if ServerErrorRecord.isClosedPort(failure.text) { return .closed }
-            return [.timedOut, .unreachable].contains(failure.error) && !failure.isRefusal ? .silent : .refusing
-        }
-    }
-
     private func take(_ statuses: [MemberStatus]) throws {
         firstLeader = NodeID(UInt32(MemberStatus.leader(among: statuses) ?? 0))
         version = statuses.lazy.compactMap(\.version).first.map { Printable.line(String($0.prefix(60))) }
@@ -182,7 +172,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
             surround: surround, redirectClients: prepareFinalReads,
             invitation: invitation, shared: self as? any SharedDeployment)
         abilities.pinsClients = servers.pinsClients
-        abilities.presence = { [self] in presence(of: $0) }
+        abilities.presenceProbes = { [direct, control] in direct.presenceProbes(control) }
         if let managed = cluster.value as? ManagedCluster {
             abilities.dataFolder = managed.folder
             abilities.memberFiles = managed.files
@@ -201,6 +191,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
         abilities.presentAddresses = attendance.present.map(\.address)
         if let shared = servers as? any SharedServers {
             abilities.findLeaders = { [control] in shared.leaders(control) }
+            abilities.electsLeader = shared.electsLeader
         }
         return abilities
     }

@@ -11,6 +11,8 @@ protocol SharedServers: ServerGroup {
     func danger(_ control: Control) -> String?
     /// The members that take writes now. It takes at most about a second.
     func leaders(_ control: Control) -> [SeenLeader]
+    /// See `DeploymentAbilities.electsLeader`.
+    var electsLeader: Bool { get }
     /// Writes the trial's heartbeat.
     func beat(_ number: Int, _ control: Control) throws
     /// Deletes the heartbeat, unless ``ServerGroup/removeData(_:)`` does.
@@ -34,6 +36,7 @@ extension SharedServers {
     func removeHeartbeat(_ control: Control) throws {}
     func finishRemoval(_ control: Control) throws {}
     var mayFailOverUnfollowed: Bool { false }
+    var electsLeader: Bool { true }
     var omission: String? { nil }
 }
 

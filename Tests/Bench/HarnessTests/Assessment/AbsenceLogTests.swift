@@ -28,6 +28,13 @@ struct AbsenceLogTests {
         #expect(absences([(.serving, 700), (.serving, 800)]).isEmpty)
     }
 
+    @Test("an unlisted server that can't be reached from here isn't absent")
+    func unreachable() {
+        var log = AbsenceLog(of: "a", hasAnswered: false)
+        log.note(.silent, asked: 0, answered: .seconds(3))
+        #expect(log.absences.isEmpty)
+    }
+
     @Test("a server that never serves a look isn't absent")
     func follower() {
         #expect(absences([(.refusing, 0), (.refusing, 0)]).isEmpty)

@@ -59,6 +59,21 @@ struct SeveralCommandsTests {
         #expect(missed(try drill(at: starts, [("a", .closed, 300..<2_700), ("b", .closed, 300..<3_700)])) == nil)
     }
 
+    @Test("a command may name the next leader, unless the servers elect that themselves", arguments: [false, true])
+    func promotion(electsLeader: Bool) throws {
+        var seen = try drill(at: [200, 1_500], [("a", .closed, 300..<Self.forever)], failing: [200..<1_700])
+        let change = DisruptionRecord.LeaderChange(afterNanoseconds: .milliseconds(1_900), leader: "b")
+        seen.measured.disruptions = DisruptionRecord(outages: [], leaders: [change], inDoubt: 0)
+        seen.load?.electsLeader = electsLeader
+        #expect(missed(seen) == (electsLeader ? 1 : nil))
+    }
+
+    @Test("servers that lose their leader after one command are no sign of the next")
+    func aftermath() throws {
+        let absences = [("a", Presence.silent, UInt64(300)..<Self.forever), ("b", .refusing, 2_600..<3_500)]
+        #expect(missed(try drill(at: [200, 2_500], absences)) == 1)
+    }
+
     @Test("a short stall is no strike, nor one like a stall before the commands")
     func stall() throws {
         #expect(missed(try drill(at: [1_000], [("a", .silent, 1_100..<1_700)])) == nil)
