@@ -114,7 +114,8 @@ package struct AvailabilityLedger {
         let isServed = serves(ending)
         let isStalled = isFollowUp && demand.noteRelease(user: user, intended: intended, at: now)
         demand.ended(
-            user: user, isServed: isServed, hasFailed: hasFailed, intended: intended, at: now, windowEnd: windowEnd)
+            user: user, isServed: isServed, hasFailed: hasFailed, isFollowUp: isFollowUp, intended: intended, at: now,
+            windowEnd: windowEnd)
         guard now >= windowStart, let period = periods.indices.last else { return }
         let (side, wait) = (sideOfUser[user], min(now, max(intended, windowStart)) - windowStart..<now - windowStart)
         silencesByKind[side * kinds.count + kind].note(ending, after: wait, isAfterFault: period > 0)

@@ -8,7 +8,8 @@ import Measurement
 /// - In a closed loop a user waits from the start of an operation until it is next served. The wait is unmet demand if
 ///   an operation failed in it, or if it is longer than the patience. Demand is the users' time.
 /// - In an open loop demand is operations. One is unmet if it failed or took longer than the patience, or if it was
-///   declined and its side wasn't served within the patience afterwards.
+///   declined and its side wasn't served within the patience afterwards. A release is no demand, since only a lock that
+///   was granted has one.
 ///
 /// The patience is four times the 99th percentile of the waits before the first fault. On long links all waits are
 /// alike, and a whole election would fit into that. So it is at most the longest of these waits and two median ones. It is
@@ -74,7 +75,8 @@ struct DemandLedger {
 
     /// Records the end of an operation. One that has neither failed nor served its user was declined.
     mutating func ended(
-        user: Int, isServed: Bool, hasFailed: Bool, intended: UInt64, at now: UInt64, windowEnd: UInt64
+        user: Int, isServed: Bool, hasFailed: Bool, isFollowUp: Bool = false, intended: UInt64, at now: UInt64,
+        windowEnd: UInt64
     ) {
         let party = isClosed ? user : sides[user]
         if isClosed {
@@ -87,18 +89,21 @@ struct DemandLedger {
                 // An operation that the first fault caught in flight is part of that fault's cost.
                 if isUnmet { period = max(period, min(1, starts.count - 1)) }
                 let place = period * sideCount + party
-                cells[place].demand += 1
-                if isUnmet {
-                    cells[place].unmet += 1
-                } else if !isServed {
-                    cells[place].declined += 1
-                    waits[party].since = waits[party].since ?? intended
-                } else if period > 0 {
-                    stalls?.excuse((party, min(intended, now)..<now))
-                }
+                if !isUnmet, isServed, period > 0 { stalls?.excuse((party, min(intended, now)..<now)) }
+                if !isFollowUp { noteDemand(of: party, in: place, isUnmet: isUnmet, isServed: isServed, at: intended) }
             }
         }
         if isServed { endWait(of: party, at: now, windowEnd: windowEnd) }
+    }
+
+    private mutating func noteDemand(of party: Int, in place: Int, isUnmet: Bool, isServed: Bool, at intended: UInt64) {
+        cells[place].demand += 1
+        if isUnmet {
+            cells[place].unmet += 1
+        } else if !isServed {
+            cells[place].declined += 1
+            waits[party].since = waits[party].since ?? intended
+        }
     }
 
     /// The demand and its unmet part, by period and then by side.
