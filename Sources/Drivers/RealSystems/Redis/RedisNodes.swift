@@ -54,6 +54,7 @@ final class RedisNodes: ServerGroup {
     /// The `run_id` of each running primary before the load.
     private let runs = Guarded<[SocketAddress: String]>([:])
     private let hasReplicas = Guarded(false)
+    private let hasLog = Guarded(false)
     private let evictionsBefore = Guarded<UInt64?>(nil)
     /// The nodes that servers have named, since looking a name up blocks.
     private let named = Guarded<[String: RedisNode]>([:])
@@ -214,6 +215,7 @@ final class RedisNodes: ServerGroup {
         try locate(control)
         let states = try states(control)
         hasReplicas.set(states.contains { $0.facts["connected_slaves"] != "0" })
+        hasLog.set(states.allSatisfy { $0.facts["aof_enabled"] == "1" })
         guard !plan.connect.isEmpty else { return }
         notes.add("mode \(topology.value.mode.rawValue)")
         // The processes of servers that the trial has started are watched, and a fault may restart them.
@@ -344,9 +346,8 @@ final class RedisNodes: ServerGroup {
         if hasFailedOver.value, plan.faults.isEmpty { seen.notes.append("a primary was replaced during the trial") }
         guard !plan.faults.isEmpty || hasFailedOver.value else { return seen }
         let isReplicated = seen.hasAsynchronousReplicas == true
-        guard isReplicated || (plan.durability == .memory && (plan.setsDurability || !plan.isUsersOwn)) else {
-            return seen
-        }
+        let lacksLog = !hasLog.value && plan.durability == .memory && (plan.setsDurability || !plan.isUsersOwn)
+        guard isReplicated || lacksLog else { return seen }
         let caveat =
             isReplicated
             ? "Redis replicates after it answers, and documents that a failover can lose acknowledged writes and locks"
