@@ -99,6 +99,8 @@ final class Drill {
     /// longer for their answer than the first command did.
     private func leader(for command: String) -> SeenLeader? {
         if let cluster {
+            // The struck node may be paused, and the question would wait for it.
+            if struck != nil, command.contains(Self.struckName), !command.contains(Self.leaderName) { return nil }
             let all = Array(cluster.addresses.indices)
             guard let node = all.count == 1 ? NodeID(0) : cluster.leader(among: all) else { return nil }
             let address = cluster.addresses[Int(node.rawValue)]

@@ -82,11 +82,13 @@ enum TrialValidity {
                 "nothing was answered for \(stall / 1_000_000) ms, which a closed loop hides; --rate measures it")
         }
         for incident in record.incidents ?? [] {
-            refuse("server \(incident.node)", stoppedFor: incident.stoppedNanoseconds)
+            if !record.plan.hasCommands { refuse("server \(incident.node)", stoppedFor: incident.stoppedNanoseconds) }
             // A drill may restart any server, and a server may refuse to start without its data.
             let node = NodeID(UInt32(clamping: incident.node))
             let isExpected = record.plan.isDrill || record.happenedFaults.contains(.wipe(node))
             guard let end = incident.end, !isExpected else { continue }
+            // A node that crashes ends by another signal than those of a user's command.
+            if record.plan.hasCommands, ["signal 9", "signal 15"].contains(where: end.hasSuffix) { continue }
             // A node may refuse to go on after a planned restart.
             let wasRestarted = record.happenedFaults.contains(.restart(node))
             let circumstance = wasRestarted ? "after its restart" : "without a planned fault"

@@ -95,6 +95,15 @@ struct UnnoticedCommandTests {
         #expect(isMissed(seen) == mayDeadlock)
     }
 
+    @Test(
+        "a command may kill or stop one of our nodes, but a crash stays a loss",
+        arguments: [("it was killed by signal 9", false), ("it was killed by signal 11", true)])
+    func ownNode(end: String, isLost: Bool) throws {
+        var seen = try drill()
+        seen.measured.incidents = [IncidentRecord(node: 0, end: end, stoppedNanoseconds: .seconds(1))]
+        #expect(seen.assessed.validity.has(.serverLost) == isLost && !seen.assessed.validity.has(.stoodStill))
+    }
+
     @Test("a new leader counts only after the command", arguments: [500, 1_500] as [UInt64])
     func leader(at milliseconds: UInt64) throws {
         var seen = try drill()
