@@ -53,8 +53,8 @@ enum Disruptions {
             $0.plan.hasOnlyCommands && $0.isUndisturbed && !$0.verdict.isViolated
                 && $0.faults.allSatisfy { $0.failure == nil }
         }
-        let text = "The clients saw no error, no long wait and no change of leader. Check that your command struck."
-        return isUnnoticed ? [Sentence(topic: "No effect", text: text, tone: .doubt)] : []
+        let text = "There was no error, long wait or change of leader. Check that your command struck the right server."
+        return isUnnoticed ? [Sentence(topic: "No effect on clients", text: text, tone: .doubt)] : []
     }
 
     /// The length and the place of an outage.
