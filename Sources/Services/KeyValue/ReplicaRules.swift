@@ -30,11 +30,16 @@ struct ReplicaRules {
         let end = write.invokedNanoseconds
         let firstCommand = faults.firstCommand ?? .max
         if faults.hasCalm(of: Self.spreadNanoseconds, from: start, to: min(end, firstCommand)) { return true }
+        let nodes = [earlier, write].compactMap(node)
+        if nodes.count == 2, nodes[0] == nodes[1] { return true }
         guard earlier.client == write.client else { return false }
-        if let own = node(of: write), own == node(of: earlier) { return true }
         // Until the first fault, a client stays with its replica.
         let firstFault = min(firstCommand, faults.disturbances.first?.lowerBound ?? .max)
-        return write.returnedNanoseconds < firstFault || end - start > Self.spreadNanoseconds
+        if write.returnedNanoseconds < firstFault { return true }
+        // A fault may have moved the client to a node that couldn't learn of its earlier write.
+        let hasMoved = nodes.count == 2
+        return hasMoved
+            ? faults.hasCalm(of: Self.spreadNanoseconds, from: start, to: end) : end - start > Self.spreadNanoseconds
     }
 
     /// A node's crash may lose what it had acknowledged and not yet spread, and what other nodes had just passed to it.

@@ -109,6 +109,19 @@ struct ConvergenceTests {
         #expect(diverges(history, crash(of: dead, at: time), [receipt(at: 5_000, node: 1)]) == mustLast)
     }
 
+    @Test("two clients' writes through one node keep their order", arguments: [0, 1])
+    func sameNode(node: Int) throws {
+        let receipts = [receipt(client: 0, at: 1_000, node: 0), receipt(at: 1_100, node: node)]
+        #expect(diverges(try judge(reads: [Self.first]), FaultTimes(), receipts) == (node == 0))
+    }
+
+    @Test("a client that a fault has moved may write to a node that lacks its earlier write", arguments: [0, 1])
+    func movedClient(node: Int) throws {
+        let receipts = [receipt(client: 0, at: 1_000, node: 0), receipt(client: 0, at: 5_000, node: node)]
+        let faults = FaultTimes(disturbances: [0...UInt64.seconds(6)])
+        #expect(diverges(try judge(secondAt: 5_000, by: 0, reads: [Self.first]), faults, receipts) == (node == 0))
+    }
+
     @Test("a receipt finds its write, in whatever order the clients have begun")
     func receiptOfLateClient() throws {
         let history = try judge(secondAt: 5_000, by: 7, reads: [Self.first])

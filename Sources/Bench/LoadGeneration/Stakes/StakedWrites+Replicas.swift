@@ -27,6 +27,10 @@ struct ReplicaStakes<Operation> {
     /// The oldest comes first.
     var reserve: [ChangeSet] = []
     var isFillingReserve = false
+    /// Whether the next set's keys get their values through other nodes than those that will change them.
+    var crossesNodes = false
+    /// Whether a threat has come, and no recovery since.
+    var isDisturbed = false
     var receipts: [StakeReceipt] = []
     /// Nil until the first fault is about to strike.
     var watch: NodeWatch?
@@ -61,8 +65,8 @@ extension StakedWrites {
     private static var leastGapNanoseconds: UInt64 { .milliseconds(100) }
     /// How many writes a tick reads back, and among how many of the latest it draws them.
     private static var readsBack: (count: Int, among: Int) { (16, 1_000) }
-    /// The sets of changes, and those of them that ticks leave for tests.
-    private static var reserve: (most: Int, least: Int) { (32, 8) }
+    /// The sets of changes, those of them that ticks leave for tests, and those that they leave for the recovery.
+    private static var reserve: (most: Int, least: Int, forRecovery: Int) { (32, 8, 18) }
 
     /// The prologue's writes for keys that change when the load begins.
     ///
@@ -107,13 +111,17 @@ extension StakedWrites {
         replicas.watch = NodeWatch(
             nodes: probes.count, at: now, read: read, refusals: probes.refusals, setAlarm: probes.setAlarm)
         replicas.watch?.onLoss = { [self] in if replicas.hasSeenCommand { testFault(since: $0) } }
-        replicas.watch?.onReturn = { [self] in startTicking(at: $0) }
+        replicas.watch?.onReturn = { [self] in
+            replicas.isDisturbed = false
+            startTicking(at: $0)
+        }
     }
 
     func noteStrike(_ fault: Fault?, at now: UInt64) {
         guard probes != nil else { return }
         replicas.strikes += 1
         if fault == nil { replicas.hasSeenCommand = true }
+        if fault?.isEnding == true { replicas.isDisturbed = false }
         let isRecovery = plan.isFromFile && fault?.isEnding == true && replicas.strikes <= plan.faults.count
         if ticks || isRecovery { startTicking(at: now) } else { replicas.latestTicker += 1 }
         switch fault {
@@ -129,6 +137,7 @@ extension StakedWrites {
     private func testFault(since start: UInt64) {
         replicas.latestThreat += 1
         replicas.threatened = placed.count
+        replicas.isDisturbed = true
         for delay in Self.testDelays {
             probes?.setAlarm(start + delay) { [self, threat = replicas.latestThreat] _ in
                 guard replicas.latestThreat == threat else { return }
@@ -159,7 +168,7 @@ extension StakedWrites {
             writeThroughEachNode(for: .tick) { [self] in
                 guard isFirstAnswer else { return }
                 isFirstAnswer = false
-                if replicas.reserve.count > Self.reserve.least, replicas.reserve[0].spreadTime < due { makeChanges() }
+                makeChangesOfTick(at: due)
                 startWandering(for: .tick)
                 readBack()
             }
@@ -206,10 +215,12 @@ extension StakedWrites {
         guard replicas.reserve.count < Self.reserve.most else { return }
         let changes = (0..<probes.count).flatMap(keysToChange)
         replicas.isFillingReserve = !changes.isEmpty
+        let shift = replicas.crossesNodes ? 1 : 0
+        replicas.crossesNodes.toggle()
         var prepared: [Change] = []
         var open = changes.count
         for (first, change) in changes {
-            write([first], by: change.client) { [self] isAnswered in
+            write([first], by: change.client + shift) { [self] isAnswered in
                 if isAnswered { prepared.append(change) }
                 open -= 1
                 guard open == 0 else { return }
@@ -232,9 +243,18 @@ extension StakedWrites {
         }
     }
 
-    private func makeChanges(test: Int? = nil) {
-        guard !replicas.reserve.isEmpty else { return }
-        for change in replicas.reserve.removeFirst().changes {
+    /// Only keys from before a fault are known to all replicas when it ends. So its ticks leave the oldest alone.
+    private func makeChangesOfTick(at now: UInt64) {
+        let place = replicas.isDisturbed ? Self.reserve.forRecovery : 0
+        guard replicas.reserve.count > max(place, Self.reserve.least), replicas.reserve[place].spreadTime < now else {
+            return
+        }
+        makeChanges(ofSet: place)
+    }
+
+    private func makeChanges(ofSet place: Int = 0, test: Int? = nil) {
+        guard replicas.reserve.indices.contains(place) else { return }
+        for change in replicas.reserve.remove(at: place).changes {
             if test == nil, Bool.random(using: &replicas.sampler) {
                 wander([change.stake] + change.sequels, from: change.client)
             } else {

@@ -20,13 +20,13 @@ extension StakedWrites {
 
     /// Makes each write after the one before: at once or after a pause, and through the same node or another.
     ///
-    /// Each has another client, so replicas may order them in any way. They only have to agree.
+    /// Replicas must keep the order of those through one node. For the others, they only have to agree.
     func wander(_ writes: [Stake], from client: Int) {
         guard let probes, let first = writes.first else { return }
         write([first], by: client) { [self] isAnswered in
             guard isAnswered, writes.count > 1 else { return }
             let stays = Bool.random(using: &replicas.sampler)
-            let next = client + (stays ? probes.count : Int.random(in: 1..<probes.count, using: &replicas.sampler))
+            let next = client + (stays ? 0 : Int.random(in: 1..<probes.count, using: &replicas.sampler))
             let isPrompt = Bool.random(using: &replicas.sampler)
             let pause = isPrompt ? 0 : UInt64.random(in: 0...Self.longestPause, using: &replicas.sampler)
             probes.setAlarm(MonotonicClock.now() + Self.tickNanoseconds + pause) { [self] _ in

@@ -9,6 +9,7 @@ struct ReplicaRecoveryTests {
         "Tests/Tools/CommandTests/OwnSystems/replicas.py")
 
     private static let crash = "--think 50ms --fault '1s kill 0' --fault '2s restart 0'"
+    private static let longCrash = "--think 50ms --duration 12s --fault '1s kill 0 for 8s'"
     private static let blackout = "--think 50ms --fault '500ms kill all for 200ms'"
     private static let twoBlackouts = blackout + " --fault '6s kill all for 200ms' --duration 8s"
     private static let manyBlackouts = "--think 50ms --duration 17s --fault 'every 3s kill all for 1500ms'"
@@ -79,6 +80,8 @@ struct ReplicaRecoveryTests {
                 ("new-keys-only", crash, "the nodes disagreed"),
                 ("first-hint", crash, "the nodes disagreed"),
                 ("own-wins", cut, "the nodes disagreed"),
+                ("late-deletes", longCrash, "lacked an acknowledged write"),
+                ("briefly-deaf", longCrash, "lacked an acknowledged write"),
                 ("no-tombstones", crash, "the nodes disagreed"),
                 ("old-tombstones", twoCrashes, "lacked an acknowledged write"),
                 ("old-tombstones", longCommand, "lacked an acknowledged write"),

@@ -9,6 +9,7 @@ $FLAW is one of these:
     new-keys-only  only the first write of a key is sent again
     first-hint     of the writes of a key that wait for a replica, only the first is sent
     own-wins       a replica ignores a write that comes late, if it took one of that key at about the same time
+    late-deletes   a delete that is sent again gets a new time, and so undoes a later put
     no-tombstones  a delete is never sent again
     old-tombstones a delete is forgotten after 1 s
     no-rejoin      a restarted replica refuses all clients
@@ -62,6 +63,7 @@ overwritten = set()
 spread = {}
 own_writes = {}
 failing_peers = set()
+hinted_deletes = set()
 deaf_until = time.monotonic() + 1 if FLAW == "briefly-deaf" and is_restarted else 0
 guard = threading.Lock()
 
@@ -102,6 +104,15 @@ def undo_unsent(peer, before):
             values[key] = spread.get(key, [0, ""])
 
 
+def repeat_deletes():
+    with guard:
+        while hinted_deletes and not failing_peers:
+            key = hinted_deletes.pop()
+            merge(key, [time.monotonic_ns(), ""])
+            for batch in unsent.values():
+                batch[key] = values[key]
+
+
 def push(peer):
     while True:
         start = time.monotonic_ns()
@@ -120,6 +131,7 @@ def push(peer):
                 connection.request("POST", "/", json.dumps(batch))
                 connection.getresponse()
                 failing_peers.discard(peer)
+                repeat_deletes()
         except (OSError, http.client.HTTPException):
             with guard:
                 failing_peers.add(peer)
@@ -171,6 +183,8 @@ class Handler(BaseHTTPRequestHandler):
             merge(self.path, version)
             own_writes[self.path] = version[0]
             for peer, batch in unsent.items():
+                if FLAW == "late-deletes" and peer in failing_peers and not version[1]:
+                    hinted_deletes.add(self.path)
                 if FLAW != "first-hint" or peer not in failing_peers or self.path not in batch:
                     batch[self.path] = version
         return self.answer(200)
