@@ -36,6 +36,8 @@ final class StakedLocks: Stakes {
     private var retaken: StakedLock?
     private var comingFault: (number: Int, time: UInt64)?
     private var deadline: UInt64 = 0
+    /// When the coming fault stops waiting. It may end an outage, in which one renewal follows the other.
+    private var latestStrike: UInt64 = 0
     /// Whether the earlier locks have been tested since the latest fault, so that the servers should be up.
     private var areEarlierTested = false
     private var latestFault: Int?
@@ -64,6 +66,8 @@ final class StakedLocks: Stakes {
         comingFault = (fault, now)
         isRetaking = isRetaking && fault == latestFault
         let isServing = (all.isEmpty && !isRenewing) || areEarlierTested
+        let wait = isServing ? Self.wait.first : Self.wait.later
+        latestStrike = now + plan.pace.timeout(wait)
         areEarlierTested = false
         ofBlackout = []
         let lease = plan.workload.leaseNanoseconds
@@ -71,7 +75,7 @@ final class StakedLocks: Stakes {
         let isAgain = fault == latestFault
         latestFault = fault
         if let latest = all.last, isAgain ? latest.isWanted : !latest.isOver, now < latest.began + lease / 4 { return }
-        takeNext(at: now, waiting: isServing ? Self.wait.first : Self.wait.later)
+        takeNext(at: now, waiting: wait)
     }
 
     private func takeNext(at now: UInt64, waiting wait: UInt64, rivals: [Int] = []) {
@@ -180,6 +184,7 @@ final class StakedLocks: Stakes {
     }
 
     func isPlacing(at now: UInt64) -> Bool {
+        guard now < latestStrike else { return false }
         if isRetaking, now < deadline { return true }
         guard let latest = all.last, latest.isWanted else { return false }
         // An older lock serves too, so a fault that may end an outage hardly waits.

@@ -219,6 +219,26 @@ struct StakedLockTests {
         #expect(stakes.heldAcross == [0] && server.holds.isEmpty)
     }
 
+    @Test("renewals in an outage don't hold back the command that ends it")
+    func restoringCommand() throws {
+        let server = Server()
+        var plan = try RecordExamples.plan()
+        plan.workload.leaseNanoseconds = .milliseconds(500)
+        plan.faults = [try TimedFault(parsing: "0s run: stop"), try TimedFault(parsing: "1s run: start")]
+        let stakes = StakedLocks(plan, server.requests)
+        stakes.place(before: 0, at: 0)
+        server.run(until: .milliseconds(20))
+        stakes.noteStrike(nil, at: server.now)
+        stakes.noteCommand(at: server.now)
+        server.isUp = false
+        server.run(until: .seconds(1))
+        stakes.place(before: 1, at: .seconds(1))
+        for time in [1_260, 1_300, 1_400].map(UInt64.milliseconds) {
+            server.run(until: time)
+            #expect(!stakes.isPlacing(at: time))
+        }
+    }
+
     @Test("a drill's rivals ask less often at a low rate", arguments: [(2.0, 200), (100, 40)] as [(Double, UInt64)])
     func pace(rate: Double, milliseconds: UInt64) throws {
         var plan = try RecordExamples.plan()
