@@ -23,6 +23,7 @@ extension CommandEvidence {
                 let end = $0.span.upperBound
                 let isPrompt = end - min(end, Self.returnNanoseconds) <= command.span.upperBound
                 return $0.span.contains(command.opening) && $0.hasEnded && end <= limit && isPrompt
+                    && !mayEndByItself($0, at: place)
             }
             if let undone {
                 open.removeAll { $0.server == undone.server && $0.span.upperBound == undone.span.upperBound }
@@ -92,6 +93,12 @@ extension CommandEvidence {
         }
         return deepest.filter { !endings.contains(where: $0.span.contains) }
             .sorted { $0.span.upperBound < $1.span.upperBound }
+    }
+
+    /// Whether the command that has caused an absence still ran, as in `stop; sleep 2; start`.
+    private func mayEndByItself(_ absence: ServerAbsence, at place: Int) -> Bool {
+        let cause = commands[..<place].last { $0.opening <= absence.span.lowerBound }
+        return cause.map { $0.span.upperBound > commands[place].span.lowerBound } ?? false
     }
 
     /// The looks miss a short pause, and some see only whether a port is open.

@@ -56,7 +56,8 @@ extension RedisNodes: ReplicatedServers {
     }
 
     func unlistedServers(_ control: Control) -> [(address: String, look: ServerLook)] {
-        let named = holders + (topology.value.mode == .sentinel ? (try? replicas(control)) ?? [] : [])
+        let primaries = topology.value.guides.isEmpty ? [] : holders
+        let named = primaries + primaries.flatMap { (try? replicas(of: $0, control)) ?? [] }
         let unlisted = named.filter { node in !endpoints.contains { $0.address == node.endpoint.address } }
         return unlisted.map { node in
             let look: ServerLook = { [self] seat, call in

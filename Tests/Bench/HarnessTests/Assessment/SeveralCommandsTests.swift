@@ -45,6 +45,13 @@ struct SeveralCommandsTests {
         #expect(lost.awaitedServer == "a")
     }
 
+    @Test("a return doesn't count while the command that has struck still runs")
+    func longCommand() throws {
+        var seen = try drill(at: [200, 2_000], [("a", .closed, 300..<2_600)])
+        seen.load?.commands[0].span = .milliseconds(200)..<(.milliseconds(2_500))
+        #expect(missed(seen) == 1)
+    }
+
     @Test("each return counts for one command, and the end of an election for none")
     func oneReturn() throws {
         let starts: [UInt64] = [200, 1_200, 2_200]
