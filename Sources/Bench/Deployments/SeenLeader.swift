@@ -3,7 +3,7 @@ import UserText
 /// A member of running servers that takes writes. A sharded cluster has several.
 package struct SeenLeader: Sendable, Hashable {
     /// A text that changes when another member takes over.
-    let identity: String
+    package let identity: String
     /// The address for clients; nil if the servers don't show it.
     let address: (host: String, port: UInt16?)?
     /// The member's own name; nil if it has none.

@@ -23,6 +23,7 @@ struct FaultScheduleTests {
         var hasLostNode: Bool { time >= losesNodeAt }
         var applied: [String] = []
         let timesRestarts = true
+        let leaderOfCommand: NodeID? = NodeID(1)
 
         var time: UInt64 { now / 1_000_000 }
         var isOver: Bool { time >= 2_000 }
@@ -78,6 +79,12 @@ struct FaultScheduleTests {
         let records = try run("1800ms run: start a; 1900ms run: start b")
         #expect(cluster.applied == ["1800 run: start a", "2050 run: start b"])
         #expect(records.map { $0.failure == nil } == [true, false])
+    }
+
+    @Test("the former leader may be the one that a command was aimed at")
+    func formerLeaderOfCommand() throws {
+        try run("100ms run: stop $COORDBENCH_LEADER; 600ms restart former-leader")
+        #expect(cluster.applied.last == "600 restart 1")
     }
 
     @Test("a command that begins late puts off the next one, which may end its fault")

@@ -214,6 +214,7 @@ struct MatrixExpansion {
             func refuse(_ reason: String) -> ScenarioError { ScenarioError(reason, at: fault.place) }
             if let objection = Self.objection(to: fault.value, in: trial) { throw refuse(objection) }
             if let objection = Self.objection(toCueOf: fault.value, in: trial, roles) { throw refuse(objection) }
+            if fault.value.isAimedAtLeader { resolver.noteCommand(aimedAt: leader ?? NodeID(0)) }
             guard fault.value.command == nil else { continue }
             if fault.value.namesHolder, !system.entry.service.hasHolders {
                 throw refuse("\(trial.variant) isn't a lock service, so it has no holder")

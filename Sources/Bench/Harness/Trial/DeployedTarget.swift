@@ -109,6 +109,8 @@ struct DeployedTarget: FaultTarget {
         strike(command.text, nil)
     }
 
+    var leaderOfCommand: NodeID? { drill.struckNode }
+
     func failure(ofCommand number: Int) -> String? { drill.failure(of: number) }
 
     /// A node on sockets refuses an order while it is applied.

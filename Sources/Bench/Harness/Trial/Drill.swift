@@ -123,6 +123,9 @@ final class Drill {
         }
     }
 
+    /// The node in `$COORDBENCH_STRUCK`; nil for running servers.
+    var struckNode: NodeID? { cluster == nil ? nil : struck.flatMap { UInt32($0.identity) }.map { NodeID($0) } }
+
     /// When each command has ended, by its position.
     var endTimes: [Int: UInt64] { ends.all }
 

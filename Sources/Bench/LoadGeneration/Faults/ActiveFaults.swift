@@ -51,6 +51,8 @@ struct ActiveFaults {
         }
     }
 
+    mutating func noteCommand(aimedAt leader: NodeID) { resolver.noteCommand(aimedAt: leader) }
+
     mutating func note(_ resolved: ResolvedFault, at now: UInt64) {
         resolver.note(resolved)
         clients.note(resolved.fault)

@@ -208,6 +208,7 @@ package struct FaultSchedule {
         do {
             try target.start(command)
             commands.append(records.count)
+            if command.isAimedAtLeader, let leader = target.leaderOfCommand { active.noteCommand(aimedAt: leader) }
         } catch {
             failure = "\(error)"
         }

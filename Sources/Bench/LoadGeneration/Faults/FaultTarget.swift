@@ -38,6 +38,8 @@ package protocol FaultTarget {
     func refusal(ofOrder number: Int) -> String?
     /// Starts a user's command, and doesn't wait for it.
     func start(_ command: TimedFault) throws
+    /// The node that the latest command to name the leader was given; nil for running servers.
+    var leaderOfCommand: NodeID? { get }
     /// Waits for a command that was started, and says why it has failed; nil if it has succeeded. They count from 0.
     func failure(ofCommand number: Int) -> String?
 }
@@ -55,6 +57,8 @@ extension FaultTarget {
     package func start(_ command: TimedFault) throws {
         throw RuntimeError.unsupportedFault(fault: command.text, reason: "only running servers take a command")
     }
+
+    package var leaderOfCommand: NodeID? { nil }
 
     package func failure(ofCommand number: Int) -> String? { nil }
 }

@@ -147,7 +147,8 @@ struct Evidence {
         guard record.plan.isUsersOwn, let node = record.incidents?.first(where: { $0.end != nil })?.node else {
             return nil
         }
-        return "node \(node) ended and stayed down; if your command has stopped it, add a later fault 'restart \(node)'"
+        let name = record.plan.faults.contains(where: \.isAimedAtLeader) ? FaultResolver.formerLeader : "\(node)"
+        return "node \(node) ended and stayed down; if your command has stopped it, add a later fault 'restart \(name)'"
     }
 
     private var lostService: String? {

@@ -87,8 +87,9 @@ enum TrialValidity {
             let node = NodeID(UInt32(clamping: incident.node))
             let isExpected = record.plan.isDrill || record.happenedFaults.contains(.wipe(node))
             guard let end = incident.end, !isExpected else { continue }
-            // A node that crashes ends by another signal than those of a user's command.
-            if record.plan.hasCommands, ["signal 9", "signal 15"].contains(where: end.hasSuffix) { continue }
+            // A crash has another signal than those of a user's command. A shell adds 128 to it.
+            let endsByCommand = ["signal 9", "signal 15", "code 137", "code 143"]
+            if record.plan.hasCommands, endsByCommand.contains(where: end.hasSuffix) { continue }
             // A node may refuse to go on after a planned restart.
             let wasRestarted = record.happenedFaults.contains(.restart(node))
             let circumstance = wasRestarted ? "after its restart" : "without a planned fault"

@@ -13,6 +13,9 @@ extension TimedFault {
         [Self.leaderVariable, Self.struckVariable].contains { command?.contains($0) == true }
     }
 
+    /// Whether it is a command that names the present leader.
+    package var isAimedAtLeader: Bool { command?.contains(Self.leaderVariable) == true }
+
     /// The shell command; nil for other faults.
     package var command: String? { Self.command(in: text) }
 

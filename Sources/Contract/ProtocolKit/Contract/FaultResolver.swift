@@ -107,6 +107,9 @@ package struct FaultResolver: Sendable {
         }
     }
 
+    /// Records that a user's command was aimed at the leader.
+    package mutating func noteCommand(aimedAt leader: NodeID) { struckLeader = leader }
+
     /// Resolves and records the next fault without a cluster, to check a schedule.
     ///
     /// The first leader is taken to lead while it runs, and otherwise the lowest-numbered node that runs.

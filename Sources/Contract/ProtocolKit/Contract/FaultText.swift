@@ -13,7 +13,9 @@ public struct FaultTextError: Error, Sendable, Hashable, CustomStringConvertible
 
     /// A `restart` without a node while no node is down.
     init(nothingToRestartFor text: String) {
-        description = "'\(text)' starts the node that was killed last, and none is down then; write it as 'restart 0'"
+        description =
+            "'\(text)' starts the node that was killed last, and none is down then; "
+            + "name the node, as in 'restart 0' or 'restart former-leader'"
     }
 
     /// A point that isn't in the algorithm.
