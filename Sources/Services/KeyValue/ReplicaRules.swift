@@ -56,7 +56,8 @@ struct ReplicaRules {
         return later.contains { crash in
             guard crash.span.upperBound >= sighting else { return false }
             guard node == nil || node == crash.node || hasMoved else {
-                return crash.span.lowerBound <= answered + Self.copyNanoseconds + faults.delayNanoseconds
+                let copied = answered + Self.copyNanoseconds
+                return crash.span.lowerBound <= copied + faults.longestDelay(within: answered...copied)
             }
             let mayBeSlow = leavesValue || (node != nil && isAlone(crash))
             let calm = mayBeSlow ? Self.spreadNanoseconds : Self.copyNanoseconds

@@ -23,13 +23,14 @@ extension FaultTimes {
             if let node = strike.fault?.killedNode {
                 crashes.append(Crash(of: Int(node.rawValue), in: strike.time...(strike.deathTime ?? strike.time)))
             }
-            if case .delay(_, _, let nanoseconds)? = strike.fault {
-                delayNanoseconds = max(delayNanoseconds, nanoseconds)
-            }
             if let fault = strike.fault { inForce.follow(fault) }
             let next = strikes.dropFirst(place + 1).first?.time
             if inForce.isDisturbed {
                 disturbances.append(strike.time...(next ?? (inForce.hindersLiveNodes ? .max : strike.time)))
+            }
+            if let delay = inForce.longestDelay {
+                // The last message that it has held back arrives later.
+                delays.append(Delay(of: delay, in: strike.time...(next.map { $0 + delay } ?? .max)))
             }
             for node in inForce.all where inForce.isIsolated(node) {
                 isolations[Int(node.rawValue), default: []].append(strike.time...(next ?? .max))
@@ -46,11 +47,14 @@ private struct FaultsInForce {
     private var side: Set<NodeID> = []
     /// The pairs with a cut in one direction, which stops their connections too.
     private var cuts: Set<Set<NodeID>> = []
+    /// By sender and receiver.
+    private var delays: [[NodeID]: UInt64] = [:]
 
     init(nodes: Int) { all = (0..<nodes).map { NodeID(UInt32($0)) } }
 
     var isDisturbed: Bool { !dead.isEmpty || hindersLiveNodes }
     var hindersLiveNodes: Bool { !paused.isEmpty || !side.isEmpty || !cuts.isEmpty }
+    var longestDelay: UInt64? { delays.values.filter { $0 > 0 }.max() }
 
     func isIsolated(_ node: NodeID) -> Bool {
         let running = all.filter { !dead.contains($0) && !paused.contains($0) }
@@ -72,9 +76,11 @@ private struct FaultsInForce {
             side = Set(nodes)
             cuts = []
         case .oneWay(let from, let to): cuts.formUnion(from.flatMap { sender in to.map { [sender, $0] } })
+        case .delay(let from, let to, let nanoseconds): delays[[from, to]] = nanoseconds
         case .heal:
             side = []
             cuts = []
+            delays = [:]
         default: break
         }
     }

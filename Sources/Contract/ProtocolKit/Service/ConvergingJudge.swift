@@ -43,6 +43,17 @@ package struct FaultTimes: Sendable, Equatable {
         }
     }
 
+    /// The time in which messages were late, and by how much at most.
+    package struct Delay: Sendable, Equatable {
+        package var nanoseconds: UInt64
+        package var span: ClosedRange<UInt64>
+
+        package init(of nanoseconds: UInt64, in span: ClosedRange<UInt64>) {
+            self.nanoseconds = nanoseconds
+            self.span = span
+        }
+    }
+
     /// When a node was dead or paused, or a link was cut. They are in order, and don't overlap.
     package var disturbances: [ClosedRange<UInt64>]
     /// The same for each node's times without any peer that it could reach.
@@ -50,8 +61,7 @@ package struct FaultTimes: Sendable, Equatable {
     package var crashes: [Crash]
     /// When the first of the user's commands began. From then on, links may be cut without a sign.
     package var firstCommand: UInt64?
-    /// The longest delay that a fault has given a link.
-    package var delayNanoseconds: UInt64 = 0
+    package var delays: [Delay] = []
 
     package init(disturbances: [ClosedRange<UInt64>] = [], crashes: [Crash] = [], firstCommand: UInt64? = nil) {
         self.disturbances = disturbances
@@ -65,8 +75,26 @@ package struct FaultTimes: Sendable, Equatable {
     package func hasCalm(of nanoseconds: UInt64, from start: UInt64, to end: UInt64, at node: Int? = nil) -> Bool {
         guard start < end else { return false }
         let spans = node.map { isolations[$0] ?? [] } ?? disturbances
-        let lost = spans.map { $0.clamped(to: start...end) }.reduce(0) { $0 + ($1.upperBound - $1.lowerBound) }
+        let disturbed = Self.length(of: spans, within: start...end)
+        let hindered = Self.length(of: spans + delays.map(\.span), within: start...end)
         // An exchange between replicas may need a connection, a question and the data.
-        return end - start - lost > nanoseconds + 6 * delayNanoseconds
+        let lost = min(hindered, disturbed + 6 * longestDelay(within: start...end))
+        return end - start - lost > nanoseconds
+    }
+
+    package func longestDelay(within span: ClosedRange<UInt64>) -> UInt64 {
+        delays.filter { $0.span.overlaps(span) }.map(\.nanoseconds).max() ?? 0
+    }
+
+    /// The time that some spans cover together.
+    private static func length(of spans: [ClosedRange<UInt64>], within limits: ClosedRange<UInt64>) -> UInt64 {
+        var length: UInt64 = 0
+        var covered = limits.lowerBound
+        for span in spans.map({ $0.clamped(to: limits) }).sorted(by: { $0.lowerBound < $1.lowerBound }) {
+            guard span.upperBound > covered else { continue }
+            length += span.upperBound - max(covered, span.lowerBound)
+            covered = span.upperBound
+        }
+        return length
     }
 }

@@ -54,6 +54,28 @@ struct FaultTimesTests {
         #expect(!faults.hasCalm(of: 100, from: 1, to: 120))
     }
 
+    @Test(
+        "a delay costs only the time until its last message has arrived",
+        arguments: [Fault.heal, .delay(from: NodeID(0), to: NodeID(1), nanoseconds: 0)])
+    func endedDelay(ending: Fault) {
+        let strikes = [
+            Strike(time: 100, fault: .delay(from: a, to: b, nanoseconds: 50)), Strike(time: 110, fault: ending),
+        ]
+        let faults = FaultTimes(of: strikes, nodes: 3)
+        #expect(faults.hasCalm(of: 98, from: 1, to: 100))
+        #expect(faults.hasCalm(of: 39, from: 160, to: 200))
+        #expect(faults.hasCalm(of: 139, from: 0, to: 200))
+        #expect(!faults.hasCalm(of: 140, from: 0, to: 200))
+    }
+
+    @Test("time under both a delay and another fault is lost once")
+    func delayDuringPause() {
+        var faults = FaultTimes(disturbances: [10...40])
+        faults.delays = [.init(of: 20, in: 20...50), .init(of: 20, in: 30...60)]
+        #expect(faults.hasCalm(of: 49, from: 0, to: 100))
+        #expect(!faults.hasCalm(of: 50, from: 0, to: 100))
+    }
+
     @Test("a loss of power lasts until its node is dead")
     func slowDeath() throws {
         let strike = Strike(time: 1, fault: try Fault(parsing: "power-off 1"), deathTime: 9)

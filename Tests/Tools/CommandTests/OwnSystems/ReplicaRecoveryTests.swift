@@ -77,6 +77,7 @@ struct ReplicaRecoveryTests {
                 ("shedding", crash, "the nodes disagreed|node 0 kept failing"),
                 ("first-wins", blackout, "lacked an acknowledged write"),
                 ("no-deletes", blackout, "lacked an acknowledged write"),
+                ("no-log", blackout + " --fault '2s delay 0>1 1s for 100ms'", "lacked an acknowledged write"),
                 ("new-keys-only", crash, "the nodes disagreed"),
                 ("first-hint", crash, "the nodes disagreed"),
                 ("own-wins", cut, "the nodes disagreed"),
