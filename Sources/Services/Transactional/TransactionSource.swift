@@ -141,6 +141,12 @@ public struct TransactionSource: OperationSource {
 extension TransactionSource: RewritingSource {
     private static let mostRewrites = 1_000
 
+    package static func furtherReads(after users: [any OperationSource]?, most: Int, options: WorkloadOptions)
+        -> [TransactionPlan]
+    {
+        KeySpace.all(in: options).contains { $0.count(in: options) > mostFinalReads } ? scans(of: most, options) : []
+    }
+
     package static func readsBack(options: WorkloadOptions) -> [TransactionPlan] {
         rewrittenKeys(options).flatMap { space, keys in keys.map { read(of: $0, in: space) } }
     }

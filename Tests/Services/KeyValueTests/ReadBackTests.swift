@@ -34,6 +34,24 @@ struct ReadBackTests {
         return judge.verdicts(budgetNanoseconds: .seconds(600))[0].verdict
     }
 
+    @Test("after faults, each written key beyond the first 1,000 is read, up to a bound")
+    func furtherReads() throws {
+        var options = WorkloadOptions(mix: try OperationMix(parsing: "get=1,put=1"))
+        options.keyCount = 5_000
+        options.keyPrefix = "run:"
+        var users = (0..<2).map { KeyValueSource(user: $0, users: 2, options: options) }
+        var written: Set<KeyValueCommand> = []
+        for turn in 0..<400 {
+            if case .put(let key, _) = users[turn % 2].next() { written.insert(.get(key: key)) }
+        }
+        written.subtract(KeyValueSource.epilogue(options: options))
+        #expect(written.count > 100)
+        #expect(Set(KeyValueSource.furtherReads(after: users, most: 5_000, options: options)) == written)
+        #expect(KeyValueSource.furtherReads(after: users, most: 50, options: options).count == 50)
+        let all = KeyValueSource.furtherReads(after: nil, most: 5_000, options: options)
+        #expect(all.count == 4_000 && written.isSubset(of: all))
+    }
+
     @Test("a value that has lost some of its padding is a violation", .slow, arguments: ["256", "20..300"])
     func truncated(sizes: String) throws {
         #expect(try verdict(sizes: sizes) { $1 } == .correct)

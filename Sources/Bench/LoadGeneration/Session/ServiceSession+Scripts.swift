@@ -18,14 +18,20 @@ extension ServiceSession {
         side?.send(operations.compactMap { $0 as? Operation }, avoiding: busy)
     }
 
-    private var readsAfterBlackout: [Operation] {
-        mustReadAllKeys && readsWritesOfBlackout ? ProvidedService.Source.pins(options: plan.workload) : []
+    /// A fault may cost other people's systems any key, and so may their replication. A sample could miss it.
+    private var furtherReads: [Operation] {
+        if mustReadAllKeys, readsWritesOfBlackout { return ProvidedService.Source.pins(options: plan.workload) }
+        guard plan.workload.keyPrefix != nil, !plan.faults.isEmpty || replicaPass != nil,
+            let source = ProvidedService.Source.self as? any RewritingSource.Type
+        else { return [] }
+        let users: [any OperationSource]? = plan.generators == 1 ? work.indices.map { work[$0].source } : nil
+        return source.furtherReads(after: users, most: 100_000, options: plan.workload).compactMap { $0 as? Operation }
     }
 
     /// - Parameter places: nil for all.
     private func epilogue(at places: [Int]?) -> [Operation] {
         let staked = (stakedWrites?.placed ?? []).map { $0.read }
-        let all = staked + readsAfterBlackout + ProvidedService.Source.epilogue(options: plan.workload)
+        let all = staked + furtherReads + ProvidedService.Source.epilogue(options: plan.workload)
         return places?.map { all[$0] } ?? all
     }
 

@@ -79,6 +79,10 @@ struct ReplicaRecoveryTests {
                 ("no-deletes", blackout, "lacked an acknowledged write"),
                 ("no-log", blackout + " --fault '2s delay 0>1 1s for 100ms'", "lacked an acknowledged write"),
                 ("new-keys-only", crash, "the nodes disagreed"),
+                (
+                    "paging", "--think 10ms --key-count 100k --duration 7s --fault '1s kill 0 for 3s'",
+                    "the nodes disagreed"
+                ),
                 ("first-hint", crash, "the nodes disagreed"),
                 ("own-wins", cut, "the nodes disagreed"),
                 ("late-deletes", longCrash, "lacked an acknowledged write"),

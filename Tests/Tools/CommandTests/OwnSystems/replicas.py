@@ -10,6 +10,7 @@ $FLAW is one of these:
     first-hint     of the writes of a key that wait for a replica, only the first is sent
     own-wins       a replica ignores a write that comes late, if it took one of that key at about the same time
     late-deletes   a delete that is sent again gets a new time, and so undoes a later put
+    paging         of the writes that wait for a replica, those of every 97th large key are dropped
     no-tombstones  a delete is never sent again
     old-tombstones a delete is forgotten after 1 s
     no-rejoin      a restarted replica refuses all clients
@@ -85,6 +86,9 @@ def keeps_own(key, version):
 def is_sent_again(key):
     if FLAW == "new-keys-only":
         return key not in overwritten
+    if FLAW == "paging":
+        number = int(re.search(r"\d*$", key)[0] or 0)
+        return not 1000 <= number < 100000 or number % 97 > 0
     if FLAW == "no-tombstones":
         return values[key][1] != ""
     return FLAW not in ("no-repair", "shedding")
