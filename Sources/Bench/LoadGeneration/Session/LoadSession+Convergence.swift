@@ -83,10 +83,18 @@ extension LoadSession {
         let now = MonotonicClock.now()
         // A node that a command has restarted may still be on its way back.
         let awaitsNodes = !unreadNodes.isEmpty && plan.hasCommands && !hasRewritten && start < deadline
-        guard divergence != nil || awaitsNodes else { return rewriteKeys(at: now) }
+        guard divergence != nil || awaitsNodes else {
+            divergence = hiddenRecovery(seenCrashes: seenCrashes)
+            return divergence == nil ? rewriteKeys(at: now) : end(now)
+        }
         guard start < deadline else { return end(now) }
         loop.alarms.set(at: now + Self.convergence.pause) { [unowned self] in readReplica(0, since: $0, until: deadline)
         }
+    }
+
+    private func hiddenRecovery(seenCrashes: [FaultTimes.Crash]) -> String? {
+        Recoveries(of: strikes, nodes: plan.nodes, seenCrashes: seenCrashes, unread: replicaReads?.unreadNodes ?? [])
+            .gap
     }
 
     private func withConvergingJudge<Value>(_ body: (any ConvergingJudge) -> Value?) -> Value? {

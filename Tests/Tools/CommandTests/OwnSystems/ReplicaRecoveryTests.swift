@@ -60,7 +60,14 @@ struct ReplicaRecoveryTests {
         #expect(run.records.first?.verdict.isCorrect == true, "\(run.result.testDescription)")
     }
 
-    @Test("and a replica that sends some reads to another, which is asked once for each", .enabled(if: Tier.isAll))
+    @Test("unless the node that had to catch up is dead at the end", .enabled(if: Tier.isAll))
+    func hiddenRecovery() async throws {
+        let run = try await run(flaw: "no-log", Self.crash + " --fault '4500ms kill 0'")
+        let reason = run.records.first?.verdict.reason
+        #expect(reason?.contains("node 0 was down at the end") == true, "\(run.result.testDescription)")
+    }
+
+    @Test("a replica may send some reads to another, and is asked once for each", .enabled(if: Tier.isAll))
     func redirects() async throws {
         let run = try await run(flaw: "redirecting", Self.crash)
         let record = try #require(run.records.first, "\(run.result.testDescription)")
