@@ -5,7 +5,7 @@ import Workload
 
 /// What is at stake for the replicas of an eventually consistent store.
 struct ReplicaStakes<Operation> {
-    /// An overwrite or a delete of a key that exists already.
+    /// An overwrite or a delete of a key that exists already, or a put of one that was deleted.
     struct Change {
         let stake: StakedWrite<Operation>
         /// The other kinds of change for the same key.
@@ -75,7 +75,7 @@ extension StakedWrites {
         guard probes != nil, plan.isFromFile else { return [] }
         let keys = keysToChange(by: 0)
         replicas.firstChanges = keys.map(\.change.stake)
-        return keys.map(\.first)
+        return keys.flatMap(\.first)
     }
 
     var pauseBeforeLoad: UInt64 {
@@ -213,14 +213,15 @@ extension StakedWrites {
     private func fillReserve() {
         guard let probes, plan.isFromFile, !replicas.isFillingReserve else { return }
         guard replicas.reserve.count < Self.reserve.most else { return }
-        let changes = (0..<probes.count).flatMap(keysToChange)
+        let changes = (0..<probes.count).flatMap { keysToChange(by: $0) + keysToRevive(by: $0) }
         replicas.isFillingReserve = !changes.isEmpty
         let shift = replicas.crossesNodes ? 1 : 0
         replicas.crossesNodes.toggle()
         var prepared: [Change] = []
         var open = changes.count
         for (first, change) in changes {
-            write([first], by: change.client + shift) { [self] isAnswered in
+            write(first[...], by: change.client + shift, pause: first.count > 1 ? Self.tickNanoseconds : 0) {
+                [self] isAnswered in
                 if isAnswered { prepared.append(change) }
                 open -= 1
                 guard open == 0 else { return }
@@ -234,12 +235,21 @@ extension StakedWrites {
     }
 
     /// For each kind of change, the write that gives a new key its value.
-    private func keysToChange(by client: Int) -> [(first: Stake, change: Change)] {
+    private func keysToChange(by client: Int) -> [(first: [Stake], change: Change)] {
         kindsOfChanges.compactMap { kind in
             let own = series(for: .test)
             guard own.indices.contains(kind) else { return nil }
             let sequels = kindsOfChanges.filter { $0 != kind }.map { own[$0] }
-            return (own[0], Change(stake: own[kind], sequels: sequels, client: client))
+            return ([own[0]], Change(stake: own[kind], sequels: sequels, client: client))
+        }
+    }
+
+    /// A repair may let an old delete win. So each kind that takes the place of the overwrite also comes before it.
+    private func keysToRevive(by client: Int) -> [(first: [Stake], change: Change)] {
+        kindsOfChanges.filter { $0 > 1 }.compactMap { kind in
+            let own = series(for: .test)
+            guard own.indices.contains(kind) else { return nil }
+            return ([own[0], own[kind]], Change(stake: own[1], sequels: [], client: client))
         }
     }
 

@@ -94,6 +94,7 @@ struct ReplicaRecoveryTests {
                 ("own-wins", cut, "the nodes disagreed"),
                 ("late-deletes", longCrash, "lacked an acknowledged write"),
                 ("briefly-deaf", longCrash, "lacked an acknowledged write"),
+                ("deletes-win", crash, "the nodes disagreed"),
                 ("no-tombstones", crash, "the nodes disagreed"),
                 ("old-tombstones", twoCrashes, "lacked an acknowledged write"),
                 ("old-tombstones", longCommand, "lacked an acknowledged write"),

@@ -13,6 +13,7 @@ $FLAW is one of these:
     paging         of the writes that wait for a replica, those of every 97th large key are dropped
     no-tombstones  a delete is never sent again
     old-tombstones a delete is forgotten after 1 s
+    deletes-win    a restarted replica ignores the other replicas' puts of the keys that it had deleted
     no-rejoin      a restarted replica refuses all clients
     slow-no-rejoin the same, and before that it takes 1.2 s for each read of a probe
     deaf           a restarted replica acknowledges writes, and drops them
@@ -60,6 +61,7 @@ values = {key: version for key, version in rows if version[1] or FLAW != "no-del
 if FLAW == "restamping":
     values = {key: [time.monotonic_ns(), value] for key, (_, value) in values.items()}
 unsent = {peer: dict(values) for peer in os.environ["OTHER_PEERS"].split(",") if peer}
+dead_keys = {key for key, (_, value) in values.items() if not value and FLAW == "deletes-win"}
 overwritten = set()
 spread = {}
 own_writes = {}
@@ -151,7 +153,7 @@ class Handler(BaseHTTPRequestHandler):
         batch = json.loads(self.body())
         with guard:
             for key, version in batch.items():
-                if not keeps_own(key, version):
+                if not keeps_own(key, version) and key not in dead_keys:
                     merge(key, version)
             spread.update(batch)
         self.answer(200)
