@@ -15,7 +15,7 @@ struct ReplicaRecoveryTests {
     private static let manyBlackouts = "--think 50ms --duration 17s --fault 'every 3s kill all for 1500ms'"
     private static let lateCommand = "--think 50ms --fault '2s run: sleep .4; kill -9 $(cat pid2)'"
     private static let longCommand =
-        "--think 50ms --duration 7s --fault '2s run: kill -STOP $(cat pid0); sleep 2; kill -9 $(cat pid0)'"
+        "--think 50ms --duration 7s --fault '2s run: kill -STOP $(cat pid0); sleep 1.3; kill -9 $(cat pid0)'"
     private static let pauseCommand =
         "--think 50ms --timeout 500ms --fault '2s run: kill -STOP $(cat pid?); sleep 2; kill -CONT $(cat pid?)'"
     private static let twoCrashes =
