@@ -199,3 +199,10 @@ extension KeyValueJudge: UserNamingJudge {
         number < UInt16.max ? sessions.first { $0.value == number }?.key.user : nil
     }
 }
+
+extension KeyValueJudge: KeyListingJudge {
+    package var writtenKeys: Set<Int64>? {
+        guard countLetGo == 0 else { return nil }
+        return Set(history.lazy.filter { $0.kind != .get && $0.outcome != .failed }.map { Int64($0.key) })
+    }
+}

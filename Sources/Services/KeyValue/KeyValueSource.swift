@@ -164,31 +164,18 @@ public struct KeyValueSource: OperationSource {
 
     /// Every key that the load may touch is read.
     public static func pins(options: WorkloadOptions) -> [KeyValueCommand] {
-        reads(options, keys: 0..<options.keyCount)
+        reads(options, keys: options.keyCount)
     }
 
     /// The final values are read (of at most 1,000 keys a space), so that even a run of writes alone shows something.
     public static func epilogue(options: WorkloadOptions) -> [KeyValueCommand] {
-        reads(options, keys: 0..<min(options.keyCount, visitedKeys))
+        reads(options, keys: min(options.keyCount, visitedKeys))
     }
 
-    package static func furtherReads(after users: [any OperationSource]?, most: Int, options: WorkloadOptions)
-        -> [KeyValueCommand]
-    {
-        guard options.keyCount > visitedKeys else { return [] }
-        guard let users = users as? [KeyValueSource], users.allSatisfy(\.knowsWrites) else {
-            return reads(options, keys: visitedKeys..<min(options.keyCount, most))
-        }
-        let written = Set(users.flatMap(\.listed)).sorted().map(KeyValueNaming.place)
-        let bySpace = Dictionary(grouping: written.filter { $0.number >= visitedKeys }, by: \.space)
-        let places = bySpace.sorted { $0.key.rawValue < $1.key.rawValue }.flatMap { $0.value.prefix(most) }
-        return places.map { .get(key: KeyValueNaming.key($0.space, $0.number, prefix: options.prefixBytes)) }
-    }
-
-    /// Reads of some keys in each space that the load writes to.
-    private static func reads(_ options: WorkloadOptions, keys: Range<Int>) -> [KeyValueCommand] {
+    /// Reads of the first keys in each space that the load writes to.
+    private static func reads(_ options: WorkloadOptions, keys: Int) -> [KeyValueCommand] {
         let source = KeyValueSource(user: loader, users: loader + 1, options: options.spreadEvenly)
-        return source.layout.spaces.flatMap { space in keys.map { .get(key: source.layout.name(space, $0)) } }
+        return source.layout.spaces.flatMap { space in (0..<keys).map { .get(key: source.layout.name(space, $0)) } }
     }
 
     /// The user number for preloading, which no real user has.

@@ -165,3 +165,11 @@ extension TransactionJudge: UserNamingJudge {
         event.actor.contains("aborted") ? nil : event.endNanoseconds
     }
 }
+
+extension TransactionJudge: KeyListingJudge {
+    package var writtenKeys: Set<Int64>? {
+        guard settled.verdict == nil else { return nil }
+        let history = piece.history
+        return Set(history.steps.lazy.filter(\.isWriting).map { history.keys[Int($0.key)] })
+    }
+}

@@ -138,14 +138,26 @@ public struct TransactionSource: OperationSource {
     }
 }
 
-extension TransactionSource: RewritingSource {
-    private static let mostRewrites = 1_000
-
-    package static func furtherReads(after users: [any OperationSource]?, most: Int, options: WorkloadOptions)
+extension TransactionSource: KeyReadingSource {
+    package static func furtherReads(of written: () -> Set<Int64>?, most: Int, options: WorkloadOptions)
         -> [TransactionPlan]
     {
-        KeySpace.all(in: options).contains { $0.count(in: options) > mostFinalReads } ? scans(of: most, options) : []
+        guard options.keyCount > mostFinalReads else { return [] }
+        let written = written()
+        return KeySpace.all(in: options).flatMap { space in
+            // An audit reads whole branches.
+            let size = space == .account ? TransactionService.partitions : 1
+            let first = Int(space.firstKey(in: options))
+            let unread = (first + mostFinalReads) / size..<(first + space.count(in: options)) / size
+            let units = written.map { Set($0.map { Int($0) / size }).filter(unread.contains).sorted() }
+            let sample = units?.evenSample(of: most / size) ?? unread.evenSample(of: most / size)
+            return scans(of: sample.flatMap { Int64($0 * size)..<Int64(($0 + 1) * size) }, in: space)
+        }
     }
+}
+
+extension TransactionSource: RewritingSource {
+    private static let mostRewrites = 1_000
 
     package static func readsBack(options: WorkloadOptions) -> [TransactionPlan] {
         rewrittenKeys(options).flatMap { space, keys in keys.map { read(of: $0, in: space) } }

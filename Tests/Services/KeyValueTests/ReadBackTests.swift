@@ -38,17 +38,22 @@ struct ReadBackTests {
     func furtherReads() throws {
         var options = WorkloadOptions(mix: try OperationMix(parsing: "get=1,put=1"))
         options.keyCount = 5_000
-        options.keyPrefix = "run:"
-        var users = (0..<2).map { KeyValueSource(user: $0, users: 2, options: options) }
+        var source = KeyValueSource(user: 0, users: 1, options: options)
+        var judge = KeyValueJudge(options: options)
         var written: Set<KeyValueCommand> = []
-        for turn in 0..<400 {
-            if case .put(let key, _) = users[turn % 2].next() { written.insert(.get(key: key)) }
+        for _ in 0..<400 {
+            let (command, note) = source.nextNoted()
+            if case .put(let key, _) = command { written.insert(.get(key: key)) }
+            judge.record(client: 0, user: 0, note: note, completion: .indeterminate(.timedOut), sent: 1, received: 2)
         }
         written.subtract(KeyValueSource.epilogue(options: options))
         #expect(written.count > 100)
-        #expect(Set(KeyValueSource.furtherReads(after: users, most: 5_000, options: options)) == written)
-        #expect(KeyValueSource.furtherReads(after: users, most: 50, options: options).count == 50)
-        let all = KeyValueSource.furtherReads(after: nil, most: 5_000, options: options)
+        let reads = { KeyValueSource.furtherReads(of: { judge.writtenKeys }, most: $0, options: options) }
+        #expect(Set(reads(5_000)) == written)
+        #expect(reads(50).count == 50 && written.isSuperset(of: reads(50)))
+        #expect(
+            LeanSource.furtherReads(of: { judge.writtenKeys }, most: 5_000, options: options).count == written.count)
+        let all = KeyValueSource.furtherReads(of: { nil }, most: 5_000, options: options)
         #expect(all.count == 4_000 && written.isSubset(of: all))
     }
 

@@ -130,15 +130,17 @@ struct TransactionJudgeTests {
         #expect(run.verdict.isCorrect == !isLost, "\(run.verdict)")
     }
 
-    @Test("the further reads after faults find the loss of one key among many", arguments: [false, true])
-    func furtherReads(isLost: Bool) throws {
-        var run = try SerialRun("ycsb", keys: 2_000)
+    @Test("the further reads after faults find the loss of one key among many", arguments: mixes, [false, true])
+    func furtherReads(mix: String, isLost: Bool) throws {
+        var run = try SerialRun(mix, keys: 1_000_000)
         run.run(400)
         let sampled = Set(TransactionSource.epilogue(options: run.options).flatMap(\.steps).map(\.key))
         let key = try #require(Set(run.values.keys).subtracting(sampled).max())
         if isLost { run.values[key] = nil }
-        for plan in TransactionSource.furtherReads(after: nil, most: 2_000, options: run.options) { run.perform(plan) }
-        run.finish()
+        let written = run.judge.writtenKeys
+        for plan in TransactionSource.furtherReads(of: { written }, most: 100_000, options: run.options) {
+            run.perform(plan)
+        }
         #expect(isLost ? run.verdict.isViolated : run.verdict.isCorrect, "\(run.verdict)")
     }
 

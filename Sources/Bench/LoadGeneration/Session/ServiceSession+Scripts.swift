@@ -19,25 +19,35 @@ extension ServiceSession {
     }
 
     /// A fault may cost other people's systems any key, and so may their replication. A sample could miss it.
-    private var furtherReads: [Operation] {
+    private func makeFurtherReads() -> [Operation] {
         if mustReadAllKeys, readsWritesOfBlackout { return ProvidedService.Source.pins(options: plan.workload) }
-        guard plan.workload.keyPrefix != nil, !plan.faults.isEmpty || replicaPass != nil,
-            let source = ProvidedService.Source.self as? any RewritingSource.Type
+        let isReplicating = judged.lock.withLock { judged.convergingJudge?.awaitsConvergence == true }
+        guard plan.workload.keyPrefix != nil, !plan.faults.isEmpty || isReplicating,
+            let source = ProvidedService.Source.self as? any KeyReadingSource.Type
         else { return [] }
-        let users: [any OperationSource]? = plan.generators == 1 ? work.indices.map { work[$0].source } : nil
-        return source.furtherReads(after: users, most: 100_000, options: plan.workload).compactMap { $0 as? Operation }
+        let reads = source.furtherReads(of: writtenKeys, most: 100_000, options: plan.workload)
+        return reads.compactMap { $0 as? Operation }
+    }
+
+    private func writtenKeys() -> Set<Int64>? {
+        // The judge gets the ranks' operations only later.
+        guard !plan.hasSeveralClocks else { return nil }
+        flushHistory()
+        guard let judge = judged.lock.withLock({ judged.judge }) as? any KeyListingJudge else { return [] }
+        return judge.writtenKeys
     }
 
     /// - Parameter places: nil for all.
     private func epilogue(at places: [Int]?) -> [Operation] {
         let staked = (stakedWrites?.placed ?? []).map { $0.read }
-        let all = staked + furtherReads + ProvidedService.Source.epilogue(options: plan.workload)
+        let all = staked + (furtherReads ?? []) + ProvidedService.Source.epilogue(options: plan.workload)
         return places?.map { all[$0] } ?? all
     }
 
     func prepare(_ part: ScriptRunner.Part) -> Int {
         let staked = stakedWrites?.placed ?? []
         self.part = part
+        if part == .epilogue, furtherReads == nil { furtherReads = makeFurtherReads() }
         if part == .epilogue, plan.hasSeveralClocks { triesPlanner = doubtingJudge as? ProvidedService.Judge }
         scripted =
             switch part {

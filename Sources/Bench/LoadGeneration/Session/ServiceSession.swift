@@ -64,6 +64,8 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
     var scripted: [Operation] = []
     var part = ScriptRunner.Part.prologue
     var replicaPass: Int?
+    /// The final reads beyond the source's own; nil until the load has ended.
+    var furtherReads: [Operation]?
     var latestTries = WaveOfTries()
     /// A copy of the judge from the end of the load on, if the judge gets its history too late to plan second tries.
     var triesPlanner: ProvidedService.Judge?

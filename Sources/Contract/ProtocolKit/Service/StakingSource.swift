@@ -75,15 +75,8 @@ package protocol LockStakingSource: OperationSource {
     static func outlastsConnections(_ promise: any ServicePromise) -> Bool
 }
 
-/// The source of a load whose keys are read, and written once more, after faults.
+/// The source of a load that can write each of its keys once more after faults.
 package protocol RewritingSource: OperationSource {
-    /// Reads of the keys that the load may have written, if the epilogue leaves some out.
-    ///
-    /// - Parameters:
-    ///   - users: the sources of all users; nil if some are out of reach.
-    ///   - most: the number of keys at which the reads stop, in each space of keys.
-    static func furtherReads(after users: [any OperationSource]?, most: Int, options: WorkloadOptions) -> [Operation]
-
     /// A read of each of the first 1,000 keys; empty if the load writes none.
     static func readsBack(options: WorkloadOptions) -> [Operation]
 
