@@ -7,8 +7,10 @@ protocol AnyServiceSession: AnyObject {
     var kinds: (all: [String], followUps: [String]) { get }
     /// Prepares the operations of a script and returns their number.
     func prepare(_ part: ScriptRunner.Part) -> Int
-    /// By how many nodes the operations of a script are moved on; nil unless replicas are compared.
+    /// By how many nodes the operations of a script are moved on; nil unless each node is read.
     var replicaPass: Int? { get set }
+    /// Whether the epilogue consists of reads of keys.
+    var readsKeys: Bool { get }
     var doubtingJudge: (any DoubtingJudge)? { get }
     var latestTries: WaveOfTries { get }
     /// Whether the final reads cover all that a ``Blackout`` may write.

@@ -12,6 +12,8 @@ extension ServiceSession {
 
     var readsWritesOfBlackout: Bool { !mustReadAllKeys || plan.workload.keyCount <= BlackoutWrites.mostKeys }
 
+    var readsKeys: Bool { ProvidedService.Source.self is any KeyReadingSource.Type }
+
     var hasWitnesses: Bool { Operation.self is any WitnessedOperation.Type }
 
     func sendBesideLoad(_ operations: [Any], avoiding busy: Set<Int>) {
@@ -112,7 +114,7 @@ extension ServiceSession {
         guard let replicaPass else { return place % clients.count }
         // The client after the last one must have the next node too.
         let count = clients.count < plan.nodes ? clients.count : clients.count / plan.nodes * plan.nodes
-        return (replicaPass + place) % count
+        return (replicaPass + place % clients.count) % count
     }
 
     /// Handles the completion of a scripted operation, a stake's or a deletion.
