@@ -35,8 +35,8 @@ extension KeyValueSource: WriteStakingSource {
         ]
         return writes.filter { $0.needs.allSatisfy(kinds.contains) }.map {
             StakedWrite(
-                write: $0.command, read: .get(key: $0.key), removal: .delete(key: $0.key),
-                shellCommand: "echo DEL \($0.key.text)", kind: $0.kind,
+                write: $0.command, read: .get(key: $0.key), removal: (.delete(key: $0.key), "echo DEL \($0.key.text)"),
+                kind: $0.kind,
                 marker: writtenValue(of: $0.command)?[0..<KeyValueNaming.identityBytes].text, precursor: $0.precursor,
                 contender: contender(of: $0.command, replacing: values[0], by: kinds.contains("cas") ? values[5] : nil))
         }

@@ -196,11 +196,15 @@ extension TransactionSource: RewritingSource {
         return !answers.isEmpty && answers.allSatisfy(hasMarks)
     }
 
-    private static func rewrittenKeys(_ options: WorkloadOptions) -> [(KeySpace, Range<Int64>)] {
+    static func writtenSpaces(_ options: WorkloadOptions) -> [KeySpace] {
         let kinds = options.mix.kinds.compactMap(TransactionKind.init)
         let readsOnly = (options.transaction ?? TransactionShape()).readPercent == 100
         let writing = kinds.filter { $0 == .bank || $0 == .writeSkew || ($0 != .bankAudit && !readsOnly) }
-        return KeySpace.allCases.filter(writing.map(KeySpace.init).contains).map { space in
+        return KeySpace.allCases.filter(writing.map(KeySpace.init).contains)
+    }
+
+    private static func rewrittenKeys(_ options: WorkloadOptions) -> [(KeySpace, Range<Int64>)] {
+        writtenSpaces(options).map { space in
             let first = space.firstKey(in: options)
             var limited = options
             limited.keyCount = min(options.keyCount, mostRewrites)
@@ -208,7 +212,7 @@ extension TransactionSource: RewritingSource {
         }
     }
 
-    private static func rewrite(of key: Int64, in space: KeySpace) -> TransactionPlan {
+    static func rewrite(of key: Int64, in space: KeySpace) -> TransactionPlan {
         let read = TransactionPlan.Step(action: .read, key: key)
         let write = TransactionPlan.Step(action: .write, key: key)
         switch space {

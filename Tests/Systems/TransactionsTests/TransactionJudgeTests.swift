@@ -18,8 +18,8 @@ struct TransactionJudgeTests {
         var values: [Int64: StoredValue] = [:]
         var time: UInt64 = 0
 
-        init(_ mix: String, level: IsolationLevel = .strictSerializable, keys: Int = 8) throws {
-            options = WorkloadOptions(mix: try OperationMix(parsing: mix), keyCount: keys)
+        init(_ mix: String, level: IsolationLevel = .strictSerializable, keys: Int = 8, prefix: String? = nil) throws {
+            options = WorkloadOptions(mix: try OperationMix(parsing: mix), keyCount: keys, keyPrefix: prefix)
             judge = TransactionJudge(options: options, promise: IsolationPromise(level))
             source = TransactionSource(user: 0, users: 1, options: options)
         }
@@ -141,6 +141,26 @@ struct TransactionJudgeTests {
         for plan in TransactionSource.furtherReads(of: { written }, most: 100_000, options: run.options) {
             run.perform(plan)
         }
+        #expect(isLost ? run.verdict.isViolated : run.verdict.isCorrect, "\(run.verdict)")
+    }
+
+    @Test(
+        "staked transactions show a loss that the load has overwritten, also after a pause", arguments: mixes,
+        [false, true])
+    func stakes(mix: String, isLost: Bool) throws {
+        var run = try SerialRun(mix, prefix: "run:")
+        let stakes = (0..<2).flatMap { TransactionSource.stakedWrites($0, options: run.options, with: []) }
+        for stake in stakes { run.perform(stake.write) }
+        let staked = Array(run.values.keys)
+        run.run(200)
+        for stake in stakes { run.perform(stake.read) }
+        run.settle()
+        #expect(run.judge.heldCount == 0)
+        for key in staked where isLost { run.values[key] = nil }
+        run.run(200)
+        run.finish()
+        #expect(run.verdict == .correct)
+        for stake in stakes { run.perform(stake.read) }
         #expect(isLost ? run.verdict.isViolated : run.verdict.isCorrect, "\(run.verdict)")
     }
 

@@ -47,7 +47,7 @@ package struct BlackoutWrites: Sendable, Codable {
 /// The load while all nodes are about to lose power.
 ///
 /// Any sync makes up for an earlier write that lacked one. So the users wait, and writes go out one at a time. These
-/// are ``Stakes`` if the service has any, and otherwise the users' own.
+/// are ``Stakes`` if those resemble the load, and otherwise the users' own.
 struct Blackout {
     /// The users that wait.
     var held: [(attempt: LoadMachine.Attempt, writes: Bool)] = []
@@ -80,18 +80,20 @@ struct Blackout {
 }
 
 extension LoadSession {
+    var blackoutStakes: (any Stakes)? { stakes?.servesBlackouts == true ? stakes : nil }
+
     /// Nil if this generator makes no writes in a blackout.
     var blackoutWrites: BlackoutWrites? {
         guard blackout != nil, share.generator == 0, var writes = possibleWrites else { return nil }
         writes.earlier = leadUp?.writes ?? []
         writes.widest = min(writes.widest, max(2, plan.clients * plan.inFlight - 1))
         // Few users may have a write, and those may conflict.
-        writes.fewestAnswers = min((writes.widest + 2) / 3, stakes == nil ? 2 : .max)
+        writes.fewestAnswers = min((writes.widest + 2) / 3, blackoutStakes == nil ? 2 : .max)
         return writes
     }
 
     private var possibleWrites: BlackoutWrites? {
-        if let stakes { return stakes.blackoutWrites }
+        if let blackoutStakes { return blackoutStakes.blackoutWrites }
         // A user's hold of a lock is too short to show its loss.
         guard !load.recorder.kinds.contains(where: \.isFollowUp) else { return nil }
         var writes = BlackoutWrites(kinds: ["a write"])
@@ -120,7 +122,7 @@ extension LoadSession {
     }
 
     func beginWrite(_ role: BlackoutRole) {
-        guard let stakes else { return letUsersWrite(role) }
+        guard let stakes = blackoutStakes else { return letUsersWrite(role) }
         blackout?.begin(role)
         guard let serial = blackout?.serial else { return }
         let sent = MonotonicClock.now()

@@ -7,7 +7,7 @@ extension LoadSession {
     package func exposeWrites() {
         loop.perform { [self] in
             guard let held = blackout?.held else { return }
-            guard let staked = stakes?.takeExposedWrites() else {
+            guard let staked = blackoutStakes?.takeExposedWrites() else {
                 return letUsersWrite(held.contains(where: \.writes) ? .overlapping(count: Self.exposedUsers) : .alone)
             }
             blackout?.stakedWitnesses = staked.flatMap(\.witnesses)

@@ -16,8 +16,8 @@ extension ServiceSession {
         if ofOwnWrites, let own = ProvidedService.Source.removals(after: work.indices.map { work[$0].source }) {
             removals = [own]
         }
-        if let staked = stakedWrites?.placed {
-            let operations = staked.map { $0.removal }
+        if let staked = stakedWrites?.placed.compactMap(\.removal), !staked.isEmpty {
+            let operations = staked.map { $0.operation }
             let command = "(\(staked.map { $0.shellCommand }.joined(separator: "; ")))"
             removals.append(Removals(count: staked.count, shellCommand: command) { operations[$0] })
             shellCommands.append(command)

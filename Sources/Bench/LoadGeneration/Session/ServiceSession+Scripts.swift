@@ -7,7 +7,8 @@ import Workload
 extension ServiceSession {
     /// Without stakes, the last write before a loss of power may be to any key, and the epilogue reads only some.
     private var mustReadAllKeys: Bool {
-        plan.losesPower && stakedWrites == nil && ProvidedService.Source.self is any RewritingSource.Type
+        plan.losesPower && stakedWrites?.servesBlackouts != true
+            && ProvidedService.Source.self is any RewritingSource.Type
     }
 
     var readsWritesOfBlackout: Bool { !mustReadAllKeys || plan.workload.keyCount <= BlackoutWrites.mostKeys }
@@ -39,6 +40,11 @@ extension ServiceSession {
         return judge.writtenKeys
     }
 
+    /// A read could reveal a write that is under way, which belongs to the next piece of the history.
+    private var pinsOfStakes: [Operation] {
+        side?.underWay.isEmpty == true ? stakedWrites?.placed.map { $0.read } ?? [] : []
+    }
+
     /// - Parameter places: nil for all.
     private func epilogue(at places: [Int]?) -> [Operation] {
         let staked = (stakedWrites?.placed ?? []).map { $0.read }
@@ -54,7 +60,7 @@ extension ServiceSession {
         scripted =
             switch part {
             case .prologue: staked.map { $0.write } + ProvidedService.Source.prologue(options: plan.workload)
-            case .pins: ProvidedService.Source.pins(options: plan.workload)
+            case .pins: ProvidedService.Source.pins(options: plan.workload) + pinsOfStakes
             case .finalReads: ProvidedService.Source.finalReads(of: places.lazy.map { self.work[Int($0)].source })
             case .epilogue: epilogue(at: nil)
             case .replicaReads(let places, _): epilogue(at: places)

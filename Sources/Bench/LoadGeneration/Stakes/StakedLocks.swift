@@ -116,6 +116,8 @@ final class StakedLocks: Stakes {
         lock.take(at: now, until: now + plan.pace.timeout(Self.wait.later))
     }
 
+    var servesBlackouts: Bool { true }
+
     var blackoutWrites: BlackoutWrites? {
         var writes = BlackoutWrites(kinds: ["a grant"])
         writes.widest = Self.mostOverlapping

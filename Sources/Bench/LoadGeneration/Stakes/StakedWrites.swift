@@ -49,6 +49,7 @@ final class StakedWrites<Operation>: Stakes {
     let probes: Probes?
     /// Whether a fault gets a write of each kind. A user's recovery may replay only some. A blackout has its own.
     let stakesEachKind: Bool
+    let servesBlackouts: Bool
     private(set) var isSettled = false
 
     /// Nil if the load has no such writes.
@@ -61,6 +62,7 @@ final class StakedWrites<Operation>: Stakes {
         placed = [first]
         self.probes = probes
         stakesEachKind = plan.isFromFile && !plan.losesPower
+        servesBlackouts = source.stakesResembleLoad
         self.send = send
         self.plan = plan
         waitNanoseconds = .milliseconds(20) + 4 * plan.paceOfSurroundings.nanoseconds

@@ -12,6 +12,9 @@ protocol Stakes: AnyObject {
     /// Prepares for a fault, by its position in the plan.
     func place(before fault: Int, at now: UInt64)
 
+    /// Whether they take the place of the users' writes in a ``Blackout``.
+    var servesBlackouts: Bool { get }
+
     /// What ``placeMore(_:then:)`` can stake in the next ``Blackout``; nil if nothing.
     var blackoutWrites: BlackoutWrites? { get }
 

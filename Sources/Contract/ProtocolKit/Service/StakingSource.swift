@@ -5,8 +5,8 @@
 package struct StakedWrite<Operation> {
     package let write: Operation
     package let read: Operation
-    package let removal: Operation
-    package let shellCommand: String
+    /// The deletion, and a shell command that prints it; nil if the service has none.
+    package let removal: (operation: Operation, shellCommand: String)?
     /// For people, as in "a cas".
     package let kind: String
     /// A part of the value that no other write has.
@@ -17,13 +17,13 @@ package struct StakedWrite<Operation> {
     package let contender: Operation?
 
     package init(
-        write: Operation, read: Operation, removal: Operation, shellCommand: String, kind: String, marker: String?,
+        write: Operation, read: Operation, removal: (operation: Operation, shellCommand: String)?, kind: String,
+        marker: String?,
         precursor: Int?, contender: Operation?
     ) {
         self.write = write
         self.read = read
         self.removal = removal
-        self.shellCommand = shellCommand
         self.kind = kind
         self.marker = marker
         self.precursor = precursor
@@ -32,7 +32,7 @@ package struct StakedWrite<Operation> {
 
     package func map<Other>(_ convert: (Operation) -> Other) -> StakedWrite<Other> {
         StakedWrite<Other>(
-            write: convert(write), read: convert(read), removal: convert(removal), shellCommand: shellCommand,
+            write: convert(write), read: convert(read), removal: removal.map { (convert($0), $1) },
             kind: kind, marker: marker, precursor: precursor, contender: contender.map(convert))
     }
 }
@@ -44,6 +44,13 @@ package protocol WriteStakingSource: OperationSource {
     static func stakedWrites(_ number: Int, options: WorkloadOptions, with extras: [ExtraWrite]) -> [StakedWrite<
         Operation
     >]
+
+    /// Whether such writes are like the load's, and so can take their place before a loss of power.
+    static var stakesResembleLoad: Bool { get }
+}
+
+extension WriteStakingSource {
+    package static var stakesResembleLoad: Bool { true }
 }
 
 /// A kind of write that is staked although the load lacks it. A store may sync each kind in another way.

@@ -20,10 +20,10 @@ struct StakedWriteTests {
         }
         let stakes = try #require(writes)
         stakes.place(before: 0, at: .seconds(1))
-        let last = Dictionary(stakes.placed.map { ($0.shellCommand, $0.kind) }) { $1 }
+        let last = Dictionary(stakes.placed.map { ($0.removal?.shellCommand, $0.kind) }) { $1 }
         let others = hasFile ? ["a put of an old key", "a cas", "a delete"] : []
         #expect(Set(last.values) == Set(["a put of a new key"] + others))
-        let histories = Dictionary(grouping: stakes.placed, by: \.shellCommand).values.map { $0.map(\.kind) }
+        let histories = Dictionary(grouping: stakes.placed, by: \.removal?.shellCommand).values.map { $0.map(\.kind) }
         #expect(histories.contains(["a put of a new key", "a delete", "a put of an old key"]) == hasFile)
         #expect(!stakes.isPlacing(at: .seconds(1)))
     }
@@ -33,6 +33,6 @@ struct StakedWriteTests {
         let options = WorkloadOptions(mix: try OperationMix(parsing: "get=1,put=1"))
         let series = KeyValueSource.stakedWrites(1, options: options, with: [.cas, .create])
         #expect(series.suffix(2).map(\.kind) == ["a cas", "a cas of a new key"])
-        #expect(series.count { $0.shellCommand == series.last?.shellCommand } == 1)
+        #expect(series.count { $0.removal?.shellCommand == series.last?.removal?.shellCommand } == 1)
     }
 }

@@ -34,7 +34,8 @@ first_names = []
 
 
 def is_stuck(name, lie="stuck"):
-    if lie != LIE or re.search(r"p\d+$", str(name)):
+    is_staked = isinstance(name, int) and name % (1 << 28) >= 200
+    if lie != LIE or is_staked or re.search(r"p\d+$", str(name)):
         return False
     if not first_names:
         first_names.append(name)
