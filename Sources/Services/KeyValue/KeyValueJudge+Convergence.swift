@@ -2,7 +2,7 @@ import ProtocolKit
 import Verification
 
 extension KeyValueJudge: ConvergingJudge {
-    package var awaitsConvergence: Bool { promise == .eventual }
+    package var awaitsConvergence: Bool { promise == .eventual || promise == .session }
 
     package func divergence(
         ofReadsSince start: UInt64, faults: FaultTimes, receipts: [StakeReceipt], isReplicated: Bool

@@ -53,6 +53,15 @@ struct ConvergenceTests {
         return FaultTimes(disturbances: [time...time], crashes: [.init(of: node, in: time...time)])
     }
 
+    @Test("it is awaited under the promises that let a client miss another's write for ever")
+    func promises() throws {
+        let options = WorkloadOptions(mix: try OperationMix(parsing: "get=1,put=1"))
+        let waiting = ConsistencyModel.allCases.filter {
+            KeyValueJudge(options: options, promise: $0).awaitsConvergence
+        }
+        #expect(waiting == [.session, .eventual])
+    }
+
     @Test("replicas must agree, on either of two writes that are close in time")
     func agreement() throws {
         #expect(diverges(try judge(reads: [Self.first, Self.second])))

@@ -1,6 +1,6 @@
 /// A judge of a promise that replicas end up with the values that were written.
 package protocol ConvergingJudge {
-    /// Whether the promise is no more than that.
+    /// Whether the promise lets a node lack another's write for any time, so that no history shows its loss.
     var awaitsConvergence: Bool { get }
 
     /// Says how the reads since a time show that the replicas haven't converged; nil if they have.

@@ -40,8 +40,8 @@ extension DescribedServers {
 
     /// Whether the nodes can be asked one by one, and either faults or the promise call for that.
     private var checksNodes: Bool {
-        let hasUnloadedReplicas =
-            system.promise == ConsistencyModel.eventual.rawValue && lent?.servers is any ReplicatedServers
+        let mustConverge = [ConsistencyModel.eventual, .session].map(\.rawValue).contains(system.promise)
+        let hasUnloadedReplicas = mustConverge && lent?.servers is any ReplicatedServers
         return layout != nil && endpoints.count > 1 && (!request.plan.faults.isEmpty || hasUnloadedReplicas)
     }
 

@@ -24,12 +24,12 @@ struct ReplicaRecoveryTests {
     private static let replicaCrash = "--rate 200 --duration 2s --fault '500ms kill 1' --fault '1s restart 1'"
     private static let slowCrash = "--rate 10 --fault '1s kill 0' --fault '2s restart 0'"
 
-    private func run(flaw: String, _ flags: String) async throws -> RealRun {
+    private func run(flaw: String, _ flags: String, promise: String = "eventual") async throws -> RealRun {
         let server = "FLAW=\(flaw) python3 '\(Self.script.path)'"
         let supervised = "while true; do \(server) & echo $! >pid$ID; wait; sleep 1; done"
         let text = """
             service: key-value
-            promise: eventual
+            promise: \(promise)
             nodes: 3
             start-timeout: 15s
             start: \(flags.contains("run:") ? supervised : server)
@@ -65,6 +65,15 @@ struct ReplicaRecoveryTests {
         let run = try await run(flaw: "no-log", Self.crash + " --fault '4500ms kill 0'")
         let reason = run.records.first?.verdict.reason
         #expect(reason?.contains("node 0 was down at the end") == true, "\(run.result.testDescription)")
+    }
+
+    @Test(
+        "those that promise session guarantees must catch up too", .enabled(if: Tier.isAll),
+        arguments: ["none", "no-repair"])
+    func session(flaw: String) async throws {
+        let run = try await run(flaw: flaw, Self.cut, promise: "session")
+        let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
+        #expect(flaw == "none" ? verdict.isCorrect : verdict.reason?.contains("disagreed") == true, "\(verdict)")
     }
 
     @Test("a replica may send some reads to another, and is asked once for each", .enabled(if: Tier.isAll))
