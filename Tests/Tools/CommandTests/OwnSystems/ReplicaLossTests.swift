@@ -1,0 +1,34 @@
+import Records
+import Testing
+import Tier
+
+@Suite("One replica that loses what the others keep", .needs("python3"), .slow, .takingTurns, .serialized)
+struct ReplicaLossTests {
+    private static let crash = "--think 5ms --warm-up 0s --duration 3s --fault '1500ms kill 1 for 1s'"
+
+    @Test(
+        "transactions overwrite their keys, and the loss still shows",
+        arguments: Tier.sample(1, of: ["all", "recent", "sound"]))
+    func transactions(way: String) async throws {
+        let text = """
+            service: txn-rw-register
+            promise: strict-serializable
+            options: {way: \(way)}
+            nodes: 3
+            start: \(OwnSystem.python("shared_log.py"))
+            client: {http: {txn: {method: PUT, path: /txn, body: $TXN, conflict: 409}}}
+            """
+        let run = try await OwnSystem.run(text, Self.crash)
+        let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
+        #expect(way == "sound" ? verdict.isCorrect : verdict.isViolated, "\(run.result.testDescription)")
+    }
+
+    @Test(
+        "so does the loss of one key of a million, with two threads", arguments: Tier.sample(1, of: ["one", "sound"]))
+    func oneKey(way: String) async throws {
+        let text = OwnSystem.smallStore("shared_log.py", way: way, nodes: 3)
+        let run = try await OwnSystem.run(text, Self.crash + " --key-count 1M --threads 2")
+        let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
+        #expect(way == "sound" ? verdict.isCorrect : verdict.isViolated, "\(run.result.testDescription)")
+    }
+}

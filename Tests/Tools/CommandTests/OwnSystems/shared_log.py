@@ -1,0 +1,79 @@
+"""A node of a store of values and registers. It applies a log that all nodes share before each request.
+
+$WAY says what a restarted node lacks of the rows that it had applied:
+
+- sound: nothing.
+- all: all of them.
+- recent: those of its last second.
+- one: the last row of a key that the load has, beyond its first 1,000.
+"""
+
+import fcntl
+import json
+import os
+import re
+import threading
+import time
+from pathlib import Path
+
+from small_http import serve
+
+way = os.environ["WAY"]
+applied = Path(os.environ["DATA"]) / "applied"
+applied.touch()
+shared = Path("shared.log")
+log = shared.open("a+", buffering=1)
+log.seek(0)
+rows = [json.loads(log.readline()) for _ in range(applied.stat().st_size)]
+if way == "all":
+    rows = []
+if way == "recent":
+    rows = [row for row in rows if row[0] < rows[-1][0] - 1]
+data = {key: value for _, key, value in rows}
+if way == "one" and rows:
+    del data[[key for key in data if re.search(r"k[1-9]\d{3,5}$", key)][-1]]
+position = log.tell()
+marks = applied.open("ab", buffering=0)
+lock = threading.Lock()
+
+
+def follow():
+    global position
+    log.seek(position)
+    for line in iter(log.readline, ""):
+        _, key, data[key] = json.loads(line)
+        marks.write(b".")
+    position = log.tell()
+
+
+def transact(steps):
+    written = {}
+    for step in steps:
+        key = str(step[1])
+        if step[0] == "r":
+            step[2] = written.get(key, data.get(key))
+        else:
+            written[key] = step[2]
+    return written, (200, json.dumps(steps))
+
+
+def apply(key, body):
+    if key == "txn":
+        return transact(json.loads(body))
+    if body is None:
+        return {}, (200, data[key]) if key in data else (404, "")
+    return {key: body}, (200, "")
+
+
+def handle(key, body, _):
+    with lock:
+        fcntl.flock(log, fcntl.LOCK_EX)
+        follow()
+        written, answer = apply(key, body)
+        log.write("".join(json.dumps([time.time(), *row]) + "\n" for row in written.items()))
+        follow()
+        fcntl.flock(log, fcntl.LOCK_UN)
+    return answer
+
+
+serve((os.environ["HOST"], int(os.environ["PORT"])), handle)
