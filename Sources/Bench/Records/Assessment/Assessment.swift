@@ -90,7 +90,7 @@ package enum Assessment {
         record.generator.adapterLimit = servers.adapterLimit
         record.verdicts += servers.verdicts
         record.placeViolations(windowStart: block.windowStart)
-        record.warnings = servers.notes + record.warnings
+        record.warnings = servers.notes + servers.notesOnFigures + record.warnings
         for place in record.faults.indices where record.faults[place].form?.isCut == true {
             record.faults[place].failure = record.faults[place].failure ?? servers.leak
         }

@@ -46,6 +46,8 @@ package struct ServerObservation: Sendable {
     package var lacksHeartbeat = false
 
     package var notes: [String] = []
+    /// Those that explain the figures, whoever has started the servers.
+    package var notesOnFigures: [String] = []
     /// Notes that matter only beside a violation.
     package var notesOnViolation: [String] = []
     /// Circumstances that would explain a violation.

@@ -315,9 +315,11 @@ final class PostgreSQLServers: ServerGroup {
         let (warnings, primaries) = state.withLock { ($0.warnings, $0.primaries) }
         seen.notes += warnings
         if primaries.count > 1 {
-            let addresses = primaries.map { plan.connect[$0.server] }.joined(separator: ", then ")
+            let hasMoved = Set(primaries.map(\.server)).count > 1
+            let named = hasMoved ? primaries[...] : primaries.prefix(1)
+            let addresses = named.map { plan.connect[$0.server] }.joined(separator: ", then ")
             let cause =
-                Set(primaries.map(\.server)).count > 1
+                hasMoved
                 ? "no synchronous standby had" : "weren't synced, or that no synchronous standby had"
             let hasLost = schema != .locks && trial.verdicts.contains { $0.verdict.isViolated }
             seen.notes.append(
@@ -326,7 +328,7 @@ final class PostgreSQLServers: ServerGroup {
         }
         guard let setting = notes.all.first(where: { $0.hasPrefix("deadlock_timeout=") }), !setting.hasSuffix("ms")
         else { return seen }
-        seen.notes.append(
+        seen.notesOnFigures.append(
             "with \(setting), each deadlock holds its transactions up for that long; use a higher --key-count, or "
                 + "have a superuser run ALTER ROLE ... SET deadlock_timeout = '10ms'")
         return seen
