@@ -39,7 +39,7 @@ struct TrialLatency {
         let explanation =
             row.plan.faults.isEmpty
             ? "Not served: errors, and what their clients would have sent in that time."
-            : "Not served: a lower bound, since a closed loop sends little during an outage."
+            : "Not served: by count, not by time. A closed loop sends little during an outage."
         let conclusion = isInferred ? explanation : ""
         let total = counts.reduce(0) { $0 + Double($1) }
         let highest = Double(counts.max() ?? 1)

@@ -119,13 +119,21 @@ struct ViolationStory {
             let since = Double(instant) - Double(origin)
             return example.unit.map { "\(HumanUnits.number(since)) \($0)" } ?? "\(HumanUnits.fixed(since / 1e6, 3)) ms"
         }
+        // Rows are in the order of their starts, and a narrow terminal leaves the ends out.
+        func mark(ofWrong event: Counterexample.Event) -> String {
+            guard let end = event.endNanoseconds,
+                joinedFaults.contains(where: { event.startNanoseconds <= $0.time && $0.time < end })
+            else { return "  ← wrong" }
+            return "  ← wrong, answered at \(time(end))"
+        }
         let operations = events.map { event in
             let cells = [time(event.startNanoseconds), event.endNanoseconds.map(time) ?? "never", event.actorAndNode]
             let isWrong = event.isOffender == true
             return (
                 event.startNanoseconds,
                 cells.map { Table.Cell(text: $0) } + [
-                    Table.Cell(text: label(of: event) + (isWrong ? "  ← wrong" : ""), tone: isWrong ? .bad : .plain)
+                    Table.Cell(
+                        text: label(of: event) + (isWrong ? mark(ofWrong: event) : ""), tone: isWrong ? .bad : .plain)
                 ]
             )
         }

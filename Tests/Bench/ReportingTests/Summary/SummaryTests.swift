@@ -173,6 +173,20 @@ struct SummaryTests {
         #expect(text.contains("get k1 → value B  ← wrong") && text.contains("coordbench run raft"))
     }
 
+    @Test(
+        "a wrong answer that came after a fault says so, although its request came before",
+        arguments: [250, 900] as [UInt64])
+    func lateAnswer(milliseconds: UInt64) throws {
+        let start = UInt64.seconds(50)
+        let read = Counterexample.Event(
+            actor: "client 2", label: "get k1", startNanoseconds: start,
+            endNanoseconds: start + .milliseconds(milliseconds), isOffender: true)
+        var record = try TrialRecord.made("raft").struck("kill leader", as: "kill 0", role: "leader", outage: 1).judged(
+            .violated(Counterexample(summary: "formal", events: [read])))
+        record.placeViolations(windowStart: start)
+        #expect([record].glance.contains("← wrong, answered at") == (milliseconds == 900))
+    }
+
     @Test("a lesson's text is refused if its run shows something else")
     func lesson() throws {
         let results = [Self.row("raft", 12_000), Self.row("zab", 10_000)].results
