@@ -138,6 +138,19 @@ extension MatrixExpansion {
         try one.setUnlessGiven(.keyCount, to: "\(128 * min(losses + 3, 8))")
     }
 
+    /// While a node is down, the load would rewrite every account. That would hide what the node has lost.
+    func addQuietAccounts(to one: inout TrialMatrix, of entries: [CatalogueEntry]) throws(ScenarioError) {
+        let isReplicated = entries.contains {
+            $0.file != nil && (one.nodes.first?.value ?? $0.descriptor.defaultNodes) > 1
+        }
+        guard isReplicated, entries.allSatisfy(\.service.hasSummedWrites), !matrix.faults.isEmpty, one.connect.isEmpty,
+            !one.has(.keys), !matrix.has(.keyCount)
+        else { return }
+        // A loss of power has its own number of accounts, and needs most of them busy.
+        try one.setUnlessGiven(.keys, to: one.has(.keyCount) ? "hotspot:0.9,0.999" : "hotspot:0.5,0.999")
+        try one.setUnlessGiven(.keyCount, to: "128")
+    }
+
     private var hasOtherSystems: Bool {
         matrix.systems.contains { (try? catalogue.entry(named: $0.value.system))?.cluster == nil }
     }

@@ -44,6 +44,7 @@ struct MatrixExpansion {
             }
             try addColdKeys(to: &one, of: entries)
             try addAccounts(to: &one, of: entries)
+            try addQuietAccounts(to: &one, of: entries)
             if !one.has(.keys),
                 let shared = Self.sharedKeyCount(
                     of: entries, hasFaults: !matrix.faults.isEmpty, connects: !one.connect.isEmpty)

@@ -23,8 +23,25 @@ struct ReplicaLossTests {
         #expect(way == "sound" ? verdict.isCorrect : verdict.isViolated, "\(run.result.testDescription)")
     }
 
+    @Test("a bank keeps some accounts quiet for that", .enabled(if: Tier.isAll), arguments: ["all", "sound"])
+    func bank(way: String) async throws {
+        let text = """
+            service: bank
+            promise: atomic
+            options: {way: \(way)}
+            nodes: 3
+            start: \(OwnSystem.python("shared_log.py"))
+            client:
+              adapter: \(OwnSystem.python("bank_adapter.py"))
+            """
+        let run = try await OwnSystem.run(text, Self.crash)
+        let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
+        #expect(way == "sound" ? verdict.isCorrect : verdict.isViolated, "\(run.result.testDescription)")
+    }
+
     @Test(
-        "so does the loss of one key of a million, with two threads", arguments: Tier.sample(1, of: ["one", "sound"]))
+        "the loss of one key of a million shows, also with two threads",
+        arguments: Tier.sample(1, of: ["one", "sound"]))
     func oneKey(way: String) async throws {
         let text = OwnSystem.smallStore("shared_log.py", way: way, nodes: 3)
         let run = try await OwnSystem.run(text, Self.crash + " --key-count 1M --threads 2")

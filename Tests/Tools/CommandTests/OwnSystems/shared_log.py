@@ -1,4 +1,4 @@
-"""A node of a store of values and registers. It applies a log that all nodes share before each request.
+"""A node of a store of values, registers or accounts. It applies a log that all nodes share before each request.
 
 $WAY says what a restarted node lacks of the rows that it had applied:
 
@@ -57,7 +57,27 @@ def transact(steps):
     return written, (200, json.dumps(steps))
 
 
+def bank(request):
+    kind = request["type"]
+    accounts = [
+        str(number) for number in range(request.get("first", 0), request.get("first", 0) + request.get("count", 0))
+    ]
+    if kind == "open":
+        return {account: request["balance"] for account in accounts if account not in data}, {}
+    if kind == "balances":
+        return {}, {"balances": [data.get(account, 0) for account in accounts]}
+    if kind == "audit":
+        return {}, {"total": sum(data.values())}
+    payer, payee, amount = str(request["from"]), str(request["to"]), request["amount"]
+    if data.get(payer, 0) < amount:
+        return {}, {"type": "error", "code": 22}
+    return {payer: data[payer] - amount, payee: data.get(payee, 0) + amount}, {}
+
+
 def apply(key, body):
+    if key == "bank":
+        written, answer = bank(json.loads(body))
+        return written, (200, json.dumps(answer))
     if key == "txn":
         return transact(json.loads(body))
     if body is None:
