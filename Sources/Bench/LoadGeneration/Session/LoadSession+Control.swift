@@ -93,20 +93,8 @@ extension LoadSession {
         }
         read(plan.isJudged && share.generator == 0 ? service.prepare(.epilogue) : 0, retrying: insistsOnReads) {
             [unowned self] in
-            repeatEpilogue(pass: 1)
+            readThroughEachNode { [unowned self] in beginSecondTries() }
         }
-    }
-
-    /// A fault may cost one node a key that the others have. So each key of a real system is read through each node.
-    private func repeatEpilogue(pass: Int) {
-        let isDue = plan.workload.keyPrefix != nil && !plan.faults.isEmpty && service.readsKeys && !comparesReplicas
-        let canRead = phase == .epilogue && insistsOnReads && !scripts.lacksAnswers && !isInterrupted
-        guard isDue, canRead, plan.isJudged, share.generator == 0, pass < min(plan.nodes, share.clients.count) else {
-            service.replicaPass = nil
-            return beginSecondTries()
-        }
-        service.replicaPass = pass
-        read(service.prepare(.epilogue), retrying: true) { [unowned self] in repeatEpilogue(pass: pass + 1) }
     }
 
     /// Writes and reads each key of a user's own system once more after faults, or takes each lock. Then it ends the load.

@@ -48,4 +48,14 @@ struct ReplicaLossTests {
         let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
         #expect(way == "sound" ? verdict.isCorrect : verdict.isViolated, "\(run.result.testDescription)")
     }
+
+    @Test(
+        "a node that has no client of the first thread is read too", .enabled(if: Tier.isAll),
+        arguments: ["all", "sound"])
+    func fewClients(way: String) async throws {
+        let text = OwnSystem.smallStore("shared_log.py", way: way, nodes: 3)
+        let run = try await OwnSystem.run(text, Self.crash + " --clients 2 --threads 2")
+        let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
+        #expect(way == "sound" ? verdict.isCorrect : verdict.isViolated, "\(run.result.testDescription)")
+    }
 }
