@@ -51,11 +51,11 @@ final class SideRequests<ProvidedService: Service> {
         let plan = session.plan
         if let source = ProvidedService.Source.self as? any WriteStakingSource.Type {
             let probes = StakedWrites<Operation>.Probes(
-                count: plan.nodes, refusals: { [self] in session.refusedConnections(of: $0) },
-                setAlarm: { [self] in session.loop.alarms.set(at: $0, $1) })
+                count: plan.nodes, refusals: { [self] in session.refusedConnections(of: $0) })
             let mustConverge = session.comparesReplicas && plan.nodes > 1
             return StakedWrites<Operation>(
-                of: source, plan, probes: mustConverge ? probes : nil
+                of: source, plan, probes: mustConverge ? probes : nil,
+                setAlarm: { [self] in session.loop.alarms.set(at: $0, $1) }
             ) {
                 [self] operation, place, done in
                 let client = place % session.share.clients.count

@@ -13,6 +13,8 @@ final class StakedLocks: Stakes {
     /// How long after the load the servers may take to grant a lock. A node that rejoins may cause an election.
     private static let settlingNanoseconds = UInt64.seconds(7)
     private static let leastMargin = UInt64.milliseconds(1_500)
+    /// A kill is announced before it is done.
+    private static let outageDelay = UInt64.milliseconds(100)
     private static let lookNanoseconds = UInt64.milliseconds(5)
     private static let leastRenewalNanoseconds = UInt64.milliseconds(50)
 
@@ -43,6 +45,9 @@ final class StakedLocks: Stakes {
     private var latestFault: Int?
     private var isRenewing = false
     private var hasRenewalLapsed = false
+    /// Only the latest outage gets locks, and the next not before this time.
+    private var latestOutage = 0
+    private var nextOfOutage: UInt64 = 0
     private var hasAged = false
     private var isLeaseTooLong = false
 
@@ -194,6 +199,7 @@ final class StakedLocks: Stakes {
     }
 
     func noteStrike(_ fault: Fault?, at now: UInt64) {
+        if fault?.isEnding == true { latestOutage += 1 }
         // Only a fault that threatens no lock comes unannounced, as one does that ends another.
         guard let fault = comingFault.take() else { return }
         // The further losses of power have the numbers beyond the plan.
@@ -202,7 +208,22 @@ final class StakedLocks: Stakes {
         for lock in all { lock.note(fault: fault.number, at: fault.time) }
         all.last(where: \.isHeld)?.addRivals(rivals)
         if !rivals.isEmpty, let named = planned?.separatedClients, !named.isEmpty {
-            placeDuringCut(by: rivals.first { !named.contains($0) } ?? 0, at: now)
+            placeDuringFault(by: rivals.first { !named.contains($0) } ?? 0, at: now)
+        } else if !rivals.isEmpty, planned?.form != nil, plan.nodes > 1 {
+            latestOutage += 1
+            stakeOutage(latestOutage, at: now + Self.outageDelay)
+        }
+    }
+
+    /// A node has to learn of the grants that it has missed. So a recent one is held when it comes back.
+    private func stakeOutage(_ number: Int, at time: UInt64) {
+        requests.setAlarm(max(time, nextOfOutage)) { [self] now in
+            guard number == latestOutage, !hasAged else { return }
+            nextOfOutage = now + max(plan.workload.leaseNanoseconds / 3, Self.leastRenewalNanoseconds)
+            all.removeAll { $0.isIdle && $0.testedFaults.isEmpty }
+            placeDuringFault(by: number, at: now)
+            // Further grants would disturb the next loss of power.
+            if !plan.losesPower { stakeOutage(number, at: now) }
         }
     }
 
@@ -237,8 +258,8 @@ final class StakedLocks: Stakes {
         }
     }
 
-    /// All servers know a lock from before the cut. Only a later one shows whether both sides grant locks.
-    private func placeDuringCut(by client: Int, at now: UInt64) {
+    /// All servers know a lock from before the fault. Only a later one shows whether both sides of a cut grant locks.
+    private func placeDuringFault(by client: Int, at now: UInt64) {
         guard let lock = newLock(at: now) else { return }
         lock.client = client
         lock.firstRivals = rivals

@@ -109,7 +109,7 @@ extension StakedWrites {
             }
         }
         replicas.watch = NodeWatch(
-            nodes: probes.count, at: now, read: read, refusals: probes.refusals, setAlarm: probes.setAlarm)
+            nodes: probes.count, at: now, read: read, refusals: probes.refusals, setAlarm: setAlarm)
         replicas.watch?.onLoss = { [self] in if replicas.hasSeenCommand { testFault(since: $0) } }
         replicas.watch?.onReturn = { [self] in
             replicas.isDisturbed = false
@@ -118,8 +118,8 @@ extension StakedWrites {
     }
 
     func noteStrike(_ fault: Fault?, at now: UInt64) {
-        guard probes != nil else { return }
         replicas.strikes += 1
+        guard probes != nil else { return stakeOutage(by: fault, at: now) }
         if fault == nil { replicas.hasSeenCommand = true }
         if fault?.isEnding == true { replicas.isDisturbed = false }
         let isRecovery = plan.isFromFile && fault?.isEnding == true && replicas.strikes <= plan.faults.count
@@ -131,7 +131,7 @@ extension StakedWrites {
         }
     }
 
-    func noteDeath(at now: UInt64) { testFault(since: now) }
+    func noteDeath(at now: UInt64) { if probes != nil { testFault(since: now) } }
 
     /// Of faults that come together, only the last is tested. It may destroy what was written before it.
     private func testFault(since start: UInt64) {
@@ -139,7 +139,7 @@ extension StakedWrites {
         replicas.threatened = placed.count
         replicas.isDisturbed = true
         for delay in Self.testDelays {
-            probes?.setAlarm(start + delay) { [self, threat = replicas.latestThreat] _ in
+            setAlarm(start + delay) { [self, threat = replicas.latestThreat] _ in
                 guard replicas.latestThreat == threat else { return }
                 replicas.latestTest += 2
                 writeThroughEachNode(for: .test, test: replicas.latestTest)
@@ -160,7 +160,7 @@ extension StakedWrites {
 
     private func tick(since start: UInt64, ticker: Int) {
         let now = MonotonicClock.now()
-        probes?.setAlarm(now + max(Self.leastGapNanoseconds, (now - start) / 10)) { [self] due in
+        setAlarm(now + max(Self.leastGapNanoseconds, (now - start) / 10)) { [self] due in
             guard replicas.latestTicker == ticker, !isSettled else { return }
             tick(since: start, ticker: ticker)
             fillReserve()

@@ -29,7 +29,7 @@ extension StakedWrites {
             let next = client + (stays ? 0 : Int.random(in: 1..<probes.count, using: &replicas.sampler))
             let isPrompt = Bool.random(using: &replicas.sampler)
             let pause = isPrompt ? 0 : UInt64.random(in: 0...Self.longestPause, using: &replicas.sampler)
-            probes.setAlarm(MonotonicClock.now() + Self.tickNanoseconds + pause) { [self] _ in
+            setAlarm(MonotonicClock.now() + Self.tickNanoseconds + pause) { [self] _ in
                 wander(Array(writes.dropFirst()), from: next)
             }
         }

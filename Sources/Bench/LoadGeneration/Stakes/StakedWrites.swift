@@ -8,11 +8,10 @@ final class StakedWrites<Operation>: Stakes {
     /// Sends an operation with the client that a script's operation at this place has. Only an answer has a receipt.
     typealias Send = (Operation, _ place: Int, _ then: @escaping (StakeReceipt?) -> Void) -> Void
 
-    /// The writes during each fault, and the alarms at which they are sent.
+    /// The nodes of a store whose replicas may lag.
     struct Probes {
         var count: Int
         var refusals: NodeWatch.Refusals
-        var setAlarm: NodeWatch.SetAlarm
     }
 
     private static var most: Int { 256 }
@@ -46,7 +45,9 @@ final class StakedWrites<Operation>: Stakes {
     private var deadline: UInt64 = 0
     private var latest: UInt64 = 0
     var replicas = ReplicaStakes<Operation>()
+    var outage = OutageStakes<Operation>()
     let probes: Probes?
+    let setAlarm: NodeWatch.SetAlarm
     /// Whether a fault gets a write of each kind. A user's recovery may replay only some. A blackout has its own.
     let stakesEachKind: Bool
     let servesBlackouts: Bool
@@ -54,13 +55,15 @@ final class StakedWrites<Operation>: Stakes {
 
     /// Nil if the load has no such writes.
     init?<Source: WriteStakingSource>(
-        of source: Source.Type, _ plan: PlannedTrial, probes: Probes?, send: @escaping Send
+        of source: Source.Type, _ plan: PlannedTrial, probes: Probes?, setAlarm: @escaping NodeWatch.SetAlarm,
+        send: @escaping Send
     ) {
         let extras = plan.extraWrites ?? []
         series = { source.stakedWrites($0, options: plan.workload, with: extras).compactMap { $0 as? Stake } }
         guard let first = series(0).first else { return nil }
         placed = [first]
         self.probes = probes
+        self.setAlarm = setAlarm
         stakesEachKind = plan.isFromFile && !plan.losesPower
         servesBlackouts = source.stakesResembleLoad
         self.send = send
@@ -99,6 +102,7 @@ final class StakedWrites<Operation>: Stakes {
         deadline = now + waitNanoseconds + (latest == 0 ? .milliseconds(230) : 0)
         latest = now
         if stakesEachKind { startWandering(for: .test) }
+        prepareOutage()
         let chains = [[next]] + (stakesEachKind ? chainsOfOtherKinds() : [])
         var open = chains.count
         for chain in chains {
@@ -126,7 +130,7 @@ final class StakedWrites<Operation>: Stakes {
     /// Sends each write when the one before has been answered. `done` learns whether all were.
     ///
     /// - Parameters:
-    ///   - pause: the time after each; only a store with ``probes`` can have one.
+    ///   - pause: the time after each.
     ///   - test: see ``StakeReceipt/test``.
     func write(
         _ chain: ArraySlice<Stake>, by client: Int? = nil, pause: UInt64 = 0, test: Int? = nil,
@@ -140,8 +144,8 @@ final class StakedWrites<Operation>: Stakes {
             receipt.test = test
             if probes != nil { replicas.receipts.append(receipt) }
             let goOn = { [self] in write(chain.dropFirst(), by: client, pause: pause, test: test, then: done) }
-            guard pause > 0, let probes else { return goOn() }
-            probes.setAlarm(MonotonicClock.now() + pause) { _ in goOn() }
+            guard pause > 0 else { return goOn() }
+            setAlarm(MonotonicClock.now() + pause) { _ in goOn() }
         }
     }
 

@@ -122,9 +122,19 @@ struct StakedLockTests {
             let table = server.locked
             if splits { server.locked = [] }
             server.run(until: .seconds(1))
-            server.locked = table
+            server.locked.formUnion(table)
         }
         #expect((server.overlaps > 0) == (splits && rivals > 0) && heldAcross == [3])
+    }
+
+    @Test("so is one that was granted during the fault, and forgotten after it")
+    func missedGrant() throws {
+        let (server, _) = try run(seconds: 2, rivals: 3) { server in
+            let table = server.locked
+            server.run(until: .seconds(1))
+            server.locked = table
+        }
+        #expect(server.overlaps > 0)
     }
 
     @Test("each side of a cut has a rival for each node that its clients begin with")

@@ -15,7 +15,8 @@ struct StakedWriteTests {
             workload: WorkloadOptions(mix: try OperationMix(parsing: "put=1,cas=1")))
         plan.systemFile = hasFile ? "mine.yaml" : nil
         plan.extraWrites = [.delete]
-        let writes = StakedWrites<KeyValueCommand>(of: KeyValueSource.self, plan, probes: nil) { _, _, then in
+        let writes = StakedWrites<KeyValueCommand>(of: KeyValueSource.self, plan, probes: nil, setAlarm: { _, _ in }) {
+            _, _, then in
             then(StakeReceipt(client: 0, time: 0, node: nil))
         }
         let stakes = try #require(writes)

@@ -8,7 +8,7 @@ struct ReplicaLossTests {
 
     @Test(
         "transactions overwrite their keys, and the loss still shows",
-        arguments: Tier.sample(1, of: ["all", "recent", "sound"]))
+        arguments: Tier.sample(1, of: ["all", "recent", "missed", "deaf", "sound"]))
     func transactions(way: String) async throws {
         let text = """
             service: txn-rw-register
@@ -55,6 +55,32 @@ struct ReplicaLossTests {
     func fewClients(way: String) async throws {
         let text = OwnSystem.smallStore("shared_log.py", way: way, nodes: 3)
         let run = try await OwnSystem.run(text, Self.crash + " --clients 2 --threads 2")
+        let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
+        #expect(way == "sound" ? verdict.isCorrect : verdict.isViolated, "\(run.result.testDescription)")
+    }
+
+    @Test("a store must catch up with what it has missed", arguments: Tier.sample(1, of: ["missed", "deaf", "sound"]))
+    func missedWrites(way: String) async throws {
+        let text = OwnSystem.smallStore("shared_log.py", way: way, nodes: 3)
+        let run = try await OwnSystem.run(text, Self.crash + " --key-count 1")
+        let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
+        #expect(way == "sound" ? verdict.isCorrect : verdict.isViolated, "\(run.result.testDescription)")
+    }
+
+    @Test("and so must a lock service", .enabled(if: Tier.isAll), arguments: ["missed", "sound"])
+    func missedGrants(way: String) async throws {
+        let text = """
+            service: lock
+            promise: exclusive
+            options: {way: \(way)}
+            nodes: 3
+            start: \(OwnSystem.python("shared_log.py"))
+            client:
+              http:
+                acquire: {method: PUT, path: /locks/$LOCK, body: $OWNER $LEASE_MS, busy: 409}
+                release: {method: PUT, path: /locks/$LOCK, body: $OWNER 0, not-held: 409}
+            """
+        let run = try await OwnSystem.run(text, "--think 5ms --lease 4s --fault '1s kill 1 for 1s'")
         let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
         #expect(way == "sound" ? verdict.isCorrect : verdict.isViolated, "\(run.result.testDescription)")
     }

@@ -1,4 +1,4 @@
-"""A node of a store of values, registers or accounts. It applies a log that all nodes share before each request.
+"""A node of a store of values, registers, locks or accounts. It applies a log that all nodes share before each request.
 
 $WAY says what a restarted node lacks of the rows that it had applied:
 
@@ -6,6 +6,8 @@ $WAY says what a restarted node lacks of the rows that it had applied:
 - all: all of them.
 - recent: those of its last second.
 - one: the last row of a key that the load has, beyond its first 1,000.
+- missed: nothing, but it skips the rows from its absence.
+- deaf: the same, but only those that change a key.
 """
 
 import fcntl
@@ -32,6 +34,12 @@ if way == "recent":
 data = {key: value for _, key, value in rows}
 if way == "one" and rows:
     del data[[key for key in data if re.search(r"k[1-9]\d{3,5}$", key)][-1]]
+if way in ("missed", "deaf") and rows:
+    fcntl.flock(log, fcntl.LOCK_EX)
+    for _, key, value in [json.loads(line) for line in iter(log.readline, "") if line.endswith("\n")]:
+        if way == "deaf":
+            data.setdefault(key, value)
+    fcntl.flock(log, fcntl.LOCK_UN)
 position = log.tell()
 marks = applied.open("ab", buffering=0)
 lock = threading.Lock()
@@ -74,7 +82,18 @@ def bank(request):
     return {payer: data[payer] - amount, payee: data.get(payee, 0) + amount}, {}
 
 
+def take_or_release(key, owner, lease_ms):
+    holder, end = data.get(key) or (None, 0)
+    if lease_ms == "0":
+        return ({key: None}, (200, "")) if holder == owner else ({}, (409, ""))
+    if end > time.time():
+        return {}, (409, "")
+    return {key: (owner, time.time() + int(lease_ms) / 1000)}, (200, "")
+
+
 def apply(key, body):
+    if key.startswith("locks/"):
+        return take_or_release(key, *body.split(" "))
     if key == "bank":
         written, answer = bank(json.loads(body))
         return written, (200, json.dumps(answer))
