@@ -26,6 +26,9 @@ public struct BankJudge: HistoryJudge {
     private var transfers = RunList<TransferRecord>()
     private var audits = RunList<AuditRecord>()
     private var final: [Int64?]
+    /// The accounts that were read since the last transfer with an answer, and those whose reads differed.
+    private var readAtRest: Set<Int> = []
+    private var disputed: Set<Int> = []
     /// When the last of the final balances were read.
     private var finalRead: (user: Int, sent: UInt64, received: UInt64)?
     private var others = 0
@@ -88,6 +91,7 @@ public struct BankJudge: HistoryJudge {
             if outcome == .committed, BankOperationKind(operation) != .local {
                 halfDone.move(amount * Int64(count), from: sent, to: received)
             }
+            if outcome != .indeterminate, !readAtRest.isEmpty { (readAtRest, disputed) = ([], []) }
             funds.record(transfer, completion)
             if let openedAt, sent >= openedAt {
                 refusals.record(transfer, abortedFor: Self.reason(completion))
@@ -119,7 +123,7 @@ public struct BankJudge: HistoryJudge {
             others += 1
             finalRead = (user, sent, received)
             for (offset, value) in values.enumerated() where Int(first) + offset < accounts {
-                final[Int(first) + offset] = value
+                takeFinal(value, of: Int(first) + offset)
             }
             guard scope != nil, !final.contains(nil) else { return }
             let exposed = funds.exposedAccounts(after: transfers.all.dropFirst(settledTransfers))
@@ -133,6 +137,21 @@ public struct BankJudge: HistoryJudge {
             if count >= accounts { openedAt = openedAt ?? received }
         default: others += 1
         }
+    }
+
+    /// After faults, the balances are read through each node.
+    private mutating func takeFinal(_ balance: Int64, of account: Int) {
+        if readAtRest.insert(account).inserted {
+            final[account] = balance
+        } else if final[account] != balance {
+            disputed.insert(account)
+        }
+    }
+
+    /// A transfer without an answer may happen between two reads, so its accounts are left out.
+    private var dispute: Verdict? {
+        guard let finalFunds, let account = disputed.filter({ finalFunds.margins[$0] == 0 }).min() else { return nil }
+        return .unknown(reason: "after the load, the nodes had different balances for account \(account)")
     }
 
     private func isOfSecondTries(_ operation: BankOperation) -> Bool {
@@ -294,6 +313,7 @@ public struct BankJudge: HistoryJudge {
                 atomicVerdict = .violated(wrong)
             }
         }
+        if !atomicVerdict.isViolated, let dispute { atomicVerdict = dispute }
         var funds = funds
         funds.check(among: atomic.transfers.dropFirst(settledTransfers))
         funds.creditsPayeesFirst = creditsPayeesFirst

@@ -144,10 +144,12 @@ extension MatrixExpansion {
             $0.file != nil && (one.nodes.first?.value ?? $0.descriptor.defaultNodes) > 1
         }
         guard isReplicated, entries.allSatisfy(\.service.hasSummedWrites), !matrix.faults.isEmpty, one.connect.isEmpty,
-            !one.has(.keys), !matrix.has(.keyCount)
+            !one.has(.keys)
         else { return }
-        // A loss of power has its own number of accounts, and needs most of them busy.
-        try one.setUnlessGiven(.keys, to: one.has(.keyCount) ? "hotspot:0.9,0.999" : "hotspot:0.5,0.999")
+        // A loss of power needs most of its accounts busy.
+        let losesPower = matrix.faults.contains(where: \.value.cutsPower)
+        let busyShare = losesPower ? 0.9 : one.has(.keyCount) ? 0.75 : 0.5
+        try one.setUnlessGiven(.keys, to: "hotspot:\(busyShare),1")
         try one.setUnlessGiven(.keyCount, to: "128")
     }
 

@@ -61,7 +61,7 @@ final class StakedWrites<Operation>: Stakes {
         let extras = plan.extraWrites ?? []
         series = { source.stakedWrites($0, options: plan.workload, with: extras).compactMap { $0 as? Stake } }
         guard let first = series(0).first else { return nil }
-        placed = [first]
+        placed = source.stakesBeforeLoad ? [first] : []
         self.probes = probes
         self.setAlarm = setAlarm
         stakesEachKind = plan.isFromFile && !plan.losesPower

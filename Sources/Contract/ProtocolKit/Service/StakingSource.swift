@@ -47,10 +47,14 @@ package protocol WriteStakingSource: OperationSource {
 
     /// Whether such writes are like the load's, and so can take their place before a loss of power.
     static var stakesResembleLoad: Bool { get }
+
+    /// False if the prologue leaves something at stake by itself.
+    static var stakesBeforeLoad: Bool { get }
 }
 
 extension WriteStakingSource {
     package static var stakesResembleLoad: Bool { true }
+    package static var stakesBeforeLoad: Bool { true }
 }
 
 /// A kind of write that is staked although the load lacks it. A store may sync each kind in another way.

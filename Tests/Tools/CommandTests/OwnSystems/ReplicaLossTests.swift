@@ -23,7 +23,9 @@ struct ReplicaLossTests {
         #expect(way == "sound" ? verdict.isCorrect : verdict.isViolated, "\(run.result.testDescription)")
     }
 
-    @Test("a bank keeps some accounts quiet for that", .enabled(if: Tier.isAll), arguments: ["all", "sound"])
+    @Test(
+        "a bank keeps some accounts quiet for that", .enabled(if: Tier.isAll),
+        arguments: ["all", "recent", "missed", "sound"])
     func bank(way: String) async throws {
         let text = """
             service: bank
@@ -36,7 +38,8 @@ struct ReplicaLossTests {
             """
         let run = try await OwnSystem.run(text, Self.crash)
         let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
-        #expect(way == "sound" ? verdict.isCorrect : verdict.isViolated, "\(run.result.testDescription)")
+        let isCaught = verdict.isViolated || verdict.reason?.contains("different balances") == true
+        #expect(way == "sound" ? verdict.isCorrect : isCaught, "\(run.result.testDescription)")
     }
 
     @Test(
