@@ -49,7 +49,7 @@ struct HistoryPiece: Sendable {
             if serials.count <= plan.origin.user {
                 serials += repeatElement(0, count: plan.origin.user + 1 - serials.count)
             }
-            serials[plan.origin.user] = max(serials[plan.origin.user], plan.origin.serial)
+            serials[plan.origin.user] = plan.origin.serial
         }
         func end(_ outcome: TransactionHistory.Outcome) {
             history.end(outcome, process: Int64(user), invoked: time.0, returned: time.1)

@@ -145,7 +145,7 @@ struct TransactionJudgeTests {
     }
 
     @Test(
-        "staked transactions show a loss that the load has overwritten, also after a pause", arguments: mixes,
+        "staked transactions show a loss that the load has overwritten", arguments: mixes,
         [false, true])
     func stakes(mix: String, isLost: Bool) throws {
         var run = try SerialRun(mix, prefix: "run:")
@@ -153,9 +153,6 @@ struct TransactionJudgeTests {
         for stake in stakes { run.perform(stake.write) }
         let staked = Array(run.values.keys)
         run.run(200)
-        for stake in stakes { run.perform(stake.read) }
-        run.settle()
-        #expect(run.judge.heldCount == 0)
         for key in staked where isLost { run.values[key] = nil }
         run.run(200)
         run.finish()

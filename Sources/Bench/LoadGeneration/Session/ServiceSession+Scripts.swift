@@ -40,11 +40,6 @@ extension ServiceSession {
         return judge.writtenKeys
     }
 
-    /// A read could reveal a write that is under way, which belongs to the next piece of the history.
-    private var pinsOfStakes: [Operation] {
-        side?.underWay.isEmpty == true ? stakedWrites?.placed.map { $0.read } ?? [] : []
-    }
-
     /// - Parameter places: nil for all.
     private func epilogue(at places: [Int]?) -> [Operation] {
         let staked = (stakedWrites?.placed ?? []).map { $0.read }
@@ -60,7 +55,7 @@ extension ServiceSession {
         scripted =
             switch part {
             case .prologue: staked.map { $0.write } + ProvidedService.Source.prologue(options: plan.workload)
-            case .pins: ProvidedService.Source.pins(options: plan.workload) + pinsOfStakes
+            case .pins: ProvidedService.Source.pins(options: plan.workload)
             case .finalReads: ProvidedService.Source.finalReads(of: places.lazy.map { self.work[Int($0)].source })
             case .epilogue: epilogue(at: nil)
             case .replicaReads(let places, _): epilogue(at: places)
