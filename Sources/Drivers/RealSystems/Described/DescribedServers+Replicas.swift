@@ -35,10 +35,24 @@ extension DescribedServers {
         }
         let found = replicated.read(mark: mark, control)
         // If the primary has lost its data, the history decides.
-        guard found.values.contains(true), let server = firstRunningServer(lackingMarkIn: found, control) else {
-            return nil
+        if found.values.contains(true), let server = firstRunningServer(lackingMarkIn: found, control) {
+            return "after the load, \(server) lacked an older write that others still had"
         }
-        return "after the load, \(server) lacked an older write that others still had"
+        return awaitEqualData(on: replicated, control)
+    }
+
+    /// A replica may have lost a part of the load's data, and still follow. A late write may make them differ briefly.
+    private func awaitEqualData(on servers: any ReplicatedServers, _ control: Control) -> String? {
+        let patience = Patience(nanoseconds: .seconds(5), isCancelled: control.isCancelled)
+        while true {
+            let isLast = patience.isOver
+            let digests = servers.digests(control).sorted { $0.key < $1.key }
+            let pairs = digests.flatMap { one in digests.map { (one, $0) } }
+            guard let (one, other) = pairs.first(where: { $0.value.shard == $1.value.shard && $0.value != $1.value })
+            else { return nil }
+            if isLast { return "after the load, \(name(of: one.key)) and \(name(of: other.key)) had different data" }
+            Pause.milliseconds(200)
+        }
     }
 
     /// Writes marks until one can be read at every running server, or the time is over. Returns the last one.

@@ -21,6 +21,16 @@ extension PostgreSQLServers: ReplicatedServers {
         return found
     }
 
+    func digests(_ control: Control) -> [ServerPlace: DataDigest] {
+        guard schema == .rows || schema == .lists else { return [:] }
+        var digests: [ServerPlace: DataDigest] = [:]
+        for (server, endpoint) in endpoints.enumerated() {
+            let query = "SELECT concat(count(*), ' ', sum(hashtext(stored::text))) FROM \(table(on: server)) AS stored"
+            digests[ServerPlace(endpoint)] = (try? run(query, on: server, control).first).map { DataDigest(text: $0) }
+        }
+        return digests
+    }
+
     /// `pg_stat_replication` doesn't say where a standby listens.
     func followers(of places: [ServerPlace], _ control: Control) -> [ServerPlace] { [] }
 

@@ -1,6 +1,7 @@
 import ByteCoding
 import Deployments
 import LoopbackRuntime
+import ProtocolKit
 import RESP
 import RESPServers
 
@@ -29,6 +30,37 @@ extension RedisNodes: ReplicatedServers {
             let answers = (try? pipeline(commands, to: node, control)) ?? []
             return answers.contains { $0.text == "1" }
         }
+    }
+
+    /// A replica has the replication ID of its primary.
+    func digests(_ control: Control) -> [ServerPlace: DataDigest] {
+        // Locks expire at any moment.
+        guard plan.family != .locks, topology.value.mode != .independent else { return [:] }
+        return dataNodes.value.compactMapValues { node in
+            guard let shard = try? facts(["INFO", "replication"], of: node, control)["master_replid"],
+                let digest = try? digest(of: node, control)
+            else { return nil }
+            return DataDigest(shard: topology.value.mode == .cluster ? shard : "", text: "\(digest)")
+        }
+    }
+
+    /// Nil if the server refuses a read.
+    private func digest(of node: RedisNode, _ control: Control) throws -> Int? {
+        guard case .array(let listed)? = try pipeline([["KEYS", "*"]], to: node, control).first else { return nil }
+        let prefix = plan.workload.keyPrefix ?? ""
+        let keys = listed.compactMap(\.text).filter { $0.hasPrefix(prefix) }.sorted()
+        let opening = topology.value.mode == .cluster ? [["READONLY"]] : []
+        var hasher = Hasher()
+        hasher.combine(keys)
+        let sample = keys.evenSample(of: 100_000)
+        for start in stride(from: 0, to: sample.count, by: 500) {
+            let reads = sample[start...].prefix(500).map { ["GET", $0] }
+            for answer in try pipeline(opening + reads, to: node, control) {
+                if case .error = answer { return nil }
+                hasher.combine(answer)
+            }
+        }
+        return hasher.finalize()
     }
 
     func followers(of places: [ServerPlace], _ control: Control) -> [ServerPlace] {

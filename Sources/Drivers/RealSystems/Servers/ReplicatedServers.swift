@@ -7,12 +7,20 @@ protocol ReplicatedServers: ServerGroup {
 
     /// Whether a read finds that number, for each server that should have it.
     func read(mark: Int, _ control: Control) -> [ServerPlace: Bool]
+    /// A digest of the load's data on each server that shows it; empty if the load leaves none.
+    func digests(_ control: Control) -> [ServerPlace: DataDigest]
     /// The replicas that some servers stream their writes to, as far as they name them.
     func followers(of places: [ServerPlace], _ control: Control) -> [ServerPlace]
     /// Looks for servers at the nodes' other ports, if the clients' addresses aren't those of the data.
     ///
     /// - Returns: whether each node's server is known.
     func findServers(in layout: Layout, _ control: Control) -> Bool
+}
+
+struct DataDigest: Equatable {
+    /// Servers with the same shard should have the same data.
+    var shard = ""
+    var text: String
 }
 
 /// Tells the servers of a private cluster apart. On loopback the port alone does, since the relay has another host.

@@ -197,6 +197,28 @@ struct ReplicaRecoveryTests {
         #expect(followsAgain ? verdict.isCorrect : verdict.reason?.contains("at node 1") == true, "\(verdict)")
     }
 
+    @Test(
+        "a replica that follows must still have all keys", .needs("redis-server"),
+        arguments: Tier.sample(1, of: [true, false]))
+    func partialLoss(losesKey: Bool) async throws {
+        let text = """
+            service: key-value
+            nodes: 2
+            client: redis
+            start: |
+              first=${ADDRESSES%%,*}
+              [ $ID = 0 ] || follow="--replicaof ${first%:*} ${first#*:} --replica-read-only no"
+              [ $ID = 0 ] || echo $PORT >replica
+              exec redis-server --bind $HOST --port $PORT --dir "$DATA" --repl-diskless-sync-delay 0 $follow
+            """
+        let client = "redis-cli -p $(cat replica)"
+        let command = "\(client) \(losesKey ? "del" : "get") $(\(client) keys \\*k7)"
+        let flags = "--rate 50 --mix get --key-count 16 --warm-up 0s --duration 1s --drill-evidence exit-code"
+        let run = try await OwnSystem.run(text, "\(flags) --fault '300ms run: \(command)'")
+        let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
+        #expect(losesKey ? verdict.reason?.contains("had different data") == true : verdict.isCorrect, "\(verdict)")
+    }
+
     @Test("behind Sentinels, a replica that never connects is missed", .needs("redis-server"))
     func unlistedReplica() async throws {
         let text = """
