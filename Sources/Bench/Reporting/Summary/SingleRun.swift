@@ -112,6 +112,8 @@ struct SingleRun {
             return "The window ended \(HumanUnits.duration(Double(rest.nanoseconds))) into that outage."
         }
         if let partial = partialOutage {
+            // Under repeated faults, it has a sentence of its own.
+            guard record.plan.faults.contains(where: { $0.origin == nil }) else { return nil }
             let fate = partial.hasFailures ? "failed or waited" : "got no answer"
             return "Those operations \(fate) while others succeeded." + silence
         }
