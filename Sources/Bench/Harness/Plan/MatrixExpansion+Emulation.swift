@@ -140,17 +140,18 @@ extension MatrixExpansion {
 
     /// While a node is down, the load would rewrite every account. That would hide what the node has lost.
     func addQuietAccounts(to one: inout TrialMatrix, of entries: [CatalogueEntry]) throws(ScenarioError) {
+        let isRunning = !one.connect.isEmpty
         let isReplicated = entries.contains {
-            $0.file != nil && (one.nodes.first?.value ?? $0.descriptor.defaultNodes) > 1
+            $0.file != nil && (isRunning || one.nodes.first?.value ?? $0.descriptor.defaultNodes > 1)
         }
-        guard isReplicated, entries.allSatisfy(\.service.hasSummedWrites), !matrix.faults.isEmpty, one.connect.isEmpty,
+        guard isReplicated, entries.allSatisfy(\.service.hasSummedWrites), !matrix.faults.isEmpty,
             !one.has(.keys)
         else { return }
         // A loss of power needs most of its accounts busy.
         let losesPower = matrix.faults.contains(where: \.value.cutsPower)
-        let busyShare = losesPower ? 0.9 : one.has(.keyCount) ? 0.75 : 0.5
+        let busyShare = losesPower ? 0.9 : one.has(.keyCount) || isRunning ? 0.75 : 0.5
         try one.setUnlessGiven(.keys, to: "hotspot:\(busyShare),1")
-        try one.setUnlessGiven(.keyCount, to: "128")
+        if !isRunning { try one.setUnlessGiven(.keyCount, to: "128") }
     }
 
     private var hasOtherSystems: Bool {

@@ -251,6 +251,22 @@ struct PowerLossTests {
         }
     }
 
+    @Test(
+        "a user's bank with several nodes keeps some accounts quiet under faults",
+        arguments: [
+            (["--nodes", "3"], "hotspot:0.5,1"), (["--nodes", "3", "--key-count", "64"], "hotspot:0.75,1"),
+            (["--nodes", "1"], "uniform"), (["--nodes", "3", "--keys", "uniform"], "uniform"),
+        ])
+    func quietAccounts(flags: [String], keys: String) async throws {
+        try await TemporaryFolder.with { folder in
+            try "{service: bank, promise: atomic, start: ./bank, client: {adapter: ./adapter}}"
+                .write(to: folder.appending(path: "mine.yaml"), atomically: true, encoding: .utf8)
+            let words = ["run", "mine.yaml", "--dry-run", "--format", "json", "--fault", "1s kill 0 for 1s"]
+            let result = try await Command.run(words + flags, in: folder)
+            #expect(result.output.contains("\"\(keys)\""), "\(result.testDescription)")
+        }
+    }
+
     @Test("a user's store gets its deletes also beside a built-in system")
     func deletesInComparison() async throws {
         try await TemporaryFolder.with { folder in
