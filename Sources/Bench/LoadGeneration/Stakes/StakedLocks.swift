@@ -13,8 +13,9 @@ final class StakedLocks: Stakes {
     /// How long after the load the servers may take to grant a lock. A node that rejoins may cause an election.
     private static let settlingNanoseconds = UInt64.seconds(7)
     private static let leastMargin = UInt64.milliseconds(1_500)
-    /// A kill is announced before it is done.
-    private static let outageDelay = UInt64.milliseconds(100)
+    /// The locks from outages that are held at once, and the time between two.
+    private static let mostOfOutages = 6
+    private static let outageGaps = UInt64.milliseconds(100)...UInt64.milliseconds(500)
     private static let lookNanoseconds = UInt64.milliseconds(5)
     private static let leastRenewalNanoseconds = UInt64.milliseconds(50)
 
@@ -45,9 +46,9 @@ final class StakedLocks: Stakes {
     private var latestFault: Int?
     private var isRenewing = false
     private var hasRenewalLapsed = false
-    /// Only the latest outage gets locks, and the next not before this time.
+    /// Those that were taken during faults. Only the latest fault gets further ones.
+    private var ofOutages: [StakedLock] = []
     private var latestOutage = 0
-    private var nextOfOutage: UInt64 = 0
     private var hasAged = false
     private var isLeaseTooLong = false
 
@@ -208,23 +209,37 @@ final class StakedLocks: Stakes {
         for lock in all { lock.note(fault: fault.number, at: fault.time) }
         all.last(where: \.isHeld)?.addRivals(rivals)
         if !rivals.isEmpty, let named = planned?.separatedClients, !named.isEmpty {
-            placeDuringFault(by: rivals.first { !named.contains($0) } ?? 0, at: now)
-        } else if !rivals.isEmpty, planned?.form != nil, plan.nodes > 1 {
+            placeDuringCut(by: rivals.first { !named.contains($0) } ?? 0, at: now)
+        } else if !rivals.isEmpty, plan.nodes > 1 {
             latestOutage += 1
-            stakeOutage(latestOutage, at: now + Self.outageDelay)
+            stakeOutage(latestOutage, since: now, at: now)
         }
     }
 
-    /// A node has to learn of the grants that it has missed. So a recent one is held when it comes back.
-    private func stakeOutage(_ number: Int, at time: UInt64) {
-        requests.setAlarm(max(time, nextOfOutage)) { [self] now in
+    /// A node has to learn of the grants that it has missed. So recent ones are held when it comes back.
+    ///
+    /// A command has no known end, so its locks go on until the load ends.
+    private func stakeOutage(_ number: Int, since start: UInt64, at time: UInt64) {
+        let gap = min(max(Self.outageGaps.lowerBound, (time - start) / 2), Self.outageGaps.upperBound)
+        requests.setAlarm(time + gap) { [self] now in
             guard number == latestOutage, !hasAged else { return }
-            nextOfOutage = now + max(plan.workload.leaseNanoseconds / 3, Self.leastRenewalNanoseconds)
-            all.removeAll { $0.isIdle && $0.testedFaults.isEmpty }
-            placeDuringFault(by: number, at: now)
+            takeInOutage(at: now)
             // Further grants would disturb the next loss of power.
-            if !plan.losesPower { stakeOutage(number, at: now) }
+            if !plan.losesPower { stakeOutage(number, since: start, at: now) }
         }
+    }
+
+    private func takeInOutage(at now: UInt64) {
+        ofOutages.removeAll(where: \.isIdle)
+        let held = ofOutages.filter(\.isHeld)
+        if held.count >= Self.mostOfOutages { held[0].withdraw {} }
+        guard ofOutages.count < 2 * Self.mostOfOutages, let lock = newLock(at: now) else { return }
+        takings += 1
+        lock.client = takings
+        lock.firstRivals = rivals
+        lock.retryNanoseconds = max(lock.retryNanoseconds, Self.outageGaps.lowerBound)
+        ofOutages.append(lock)
+        lock.take(at: now, until: now + plan.pace.timeout(Self.wait.first))
     }
 
     func noteRestart() { all.last(where: \.isHeld)?.addRivals(rivalsOfRestart) }
@@ -258,8 +273,8 @@ final class StakedLocks: Stakes {
         }
     }
 
-    /// All servers know a lock from before the fault. Only a later one shows whether both sides of a cut grant locks.
-    private func placeDuringFault(by client: Int, at now: UInt64) {
+    /// All servers know a lock from before the cut. Only a later one shows whether both sides grant locks.
+    private func placeDuringCut(by client: Int, at now: UInt64) {
         guard let lock = newLock(at: now) else { return }
         lock.client = client
         lock.firstRivals = rivals
@@ -281,7 +296,7 @@ final class StakedLocks: Stakes {
     }
 
     private var freeSlot: Int? {
-        let taken = (all + early).filter { !$0.isIdle }.map(\.slot)
+        let taken = (all + early + ofOutages).filter { !$0.isIdle }.map(\.slot)
         return (0..<Self.mostAtOnce).first { !taken.contains($0) }
     }
 
@@ -300,12 +315,12 @@ final class StakedLocks: Stakes {
 
     private func challengeAll(at now: UInt64, then done: @escaping () -> Void) {
         let end = now + plan.pace.timeout(Self.settlingNanoseconds)
-        for lock in all + early { lock.settle(at: now, until: end) }
+        for lock in all + early + ofOutages { lock.settle(at: now, until: end) }
         wait(at: now, until: end + plan.drainNanoseconds, then: done)
     }
 
     private func wait(at now: UInt64, until end: UInt64, then done: @escaping () -> Void) {
-        guard now < end, !(all + early).allSatisfy(\.isOver) else { return done() }
+        guard now < end, !(all + early + ofOutages).allSatisfy(\.isOver) else { return done() }
         requests.setAlarm(now + Self.lookNanoseconds) { [self] in wait(at: $0, until: end, then: done) }
     }
 

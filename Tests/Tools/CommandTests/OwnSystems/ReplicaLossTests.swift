@@ -83,7 +83,8 @@ struct ReplicaLossTests {
                 acquire: {method: PUT, path: /locks/$LOCK, body: $OWNER $LEASE_MS, busy: 409}
                 release: {method: PUT, path: /locks/$LOCK, body: $OWNER 0, not-held: 409}
             """
-        let run = try await OwnSystem.run(text, "--think 5ms --lease 4s --fault '1s kill 1 for 1s'")
+        let run = try await OwnSystem.run(
+            text, "--think 5ms --lease 4s --fault '1s pause 2 for 100ms' --fault '1300ms kill 1 for 1s'")
         let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
         #expect(way == "sound" ? verdict.isCorrect : verdict.isViolated, "\(run.result.testDescription)")
     }
