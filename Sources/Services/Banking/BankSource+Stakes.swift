@@ -1,5 +1,4 @@
 import ProtocolKit
-import Workload
 
 // While a node is down, the load rewrites all its accounts. That would hide what the node has lost or missed.
 extension BankSource: WriteStakingSource {
@@ -11,19 +10,18 @@ extension BankSource: WriteStakingSource {
     package static var stakesResembleLoad: Bool { false }
     package static var stakesBeforeLoad: Bool { false }
 
-    /// The accounts that a load with all its operations in a hot spot never uses. Its last one pays its neighbour.
+    /// The accounts that the load never uses.
     static func quietAccounts(_ options: WorkloadOptions) -> Range<Int> {
-        guard case .hotspot(let fraction, share: 1) = options.keys else { return 0..<0 }
         let end = customers(options)
-        return min(end, Int((fraction * Double(end)).rounded(.up)) + 1)..<end
+        return end - (options.quietAccounts?.count ?? 0)..<end
     }
 
-    /// A transfer between two quiet accounts. One pair keeps its opening balances, and the others take turns.
+    /// A transfer between two quiet accounts. The pairs take turns. If there are several, one keeps its balances.
     package static func stakedWrites(_ number: Int, options: WorkloadOptions, with extras: [ExtraWrite])
         -> [StakedWrite<BankOperation>]
     {
         let quiet = quietAccounts(options)
-        let pairs = quiet.count / 2 - 1
+        let pairs = quiet.count < 4 ? quiet.count / 2 : quiet.count / 2 - 1
         guard options.keyPrefix != nil, options.mix.kinds.contains(BankOperationKind.transfer.name), pairs > 0 else {
             return []
         }

@@ -34,7 +34,7 @@ public struct BankSource: OperationSource {
     ///
     /// - Precondition: the key distribution is valid, which the plan has checked.
     public init(user: Int, users: Int, options: WorkloadOptions) {
-        customers = Self.customers(options)
+        customers = Self.customers(options) - Self.quietAccounts(options).count
         kinds = Self.kinds(options)
         do {
             keys = try KeySampler(options.keys, keyCount: customers, clientIndex: user, clientCount: users)
@@ -73,7 +73,8 @@ public struct BankSource: OperationSource {
 
     static func customers(_ options: WorkloadOptions) -> Int {
         let most = Int(BankOperation.accountLimit)
-        return min(max(2, options.keyCount), hasSecondAccounts(options) ? most / 2 - stride : most)
+        let wanted = max(2, options.keyCount, options.quietAccounts?.upperBound ?? 0)
+        return min(wanted, hasSecondAccounts(options) ? most / 2 - stride : most)
     }
 
     /// The distance from a customer's account to the second one.

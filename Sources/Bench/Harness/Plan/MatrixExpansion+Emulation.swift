@@ -139,19 +139,28 @@ extension MatrixExpansion {
     }
 
     /// While a node is down, the load would rewrite every account. That would hide what the node has lost.
-    func addQuietAccounts(to one: inout TrialMatrix, of entries: [CatalogueEntry]) throws(ScenarioError) {
-        let isRunning = !one.connect.isEmpty
-        let isReplicated = entries.contains {
-            $0.file != nil && (isRunning || one.nodes.first?.value ?? $0.descriptor.defaultNodes > 1)
+    func addQuietAccounts(to trial: inout PlannedTrial, _ one: TrialMatrix, beside entries: [CatalogueEntry]) {
+        guard entries.allSatisfy(\.service.hasSummedWrites), !matrix.faults.isEmpty else { return }
+        let count = trial.workload.keyCount
+        guard !trial.connect.isEmpty else {
+            let hasReplicas = entries.contains {
+                $0.file != nil && one.nodes.first?.value ?? $0.descriptor.defaultNodes > 1
+            }
+            if hasReplicas { trial.workload.quietAccounts = count..<count + 64 }
+            return
         }
-        guard isReplicated, entries.allSatisfy(\.service.hasSummedWrites), !matrix.faults.isEmpty,
-            !one.has(.keys)
-        else { return }
-        // A loss of power needs most of its accounts busy.
-        let losesPower = matrix.faults.contains(where: \.value.cutsPower)
-        let busyShare = losesPower ? 0.9 : one.has(.keyCount) || isRunning ? 0.75 : 0.5
-        try one.setUnlessGiven(.keys, to: "hotspot:\(busyShare),1")
-        if !isRunning { try one.setUnlessGiven(.keyCount, to: "128") }
+        // A product's bank has a share of the accounts on each server.
+        guard entries.contains(where: { $0.file != nil || $0.client?.outside == nil }) else { return }
+        let distributions = [trial.workload.keys] + (trial.population ?? []).compactMap(\.keys)
+        let hasAccountForEachUser = distributions.contains { if case .conflict = $0 { true } else { false } }
+        let leastBusy = max(2, hasAccountForEachUser ? trial.clients * trial.inFlight + 1 : 0)
+        // Further accounts of a running bank may be in use.
+        let quiet = min(max(2, count / 4), 64, count - leastBusy)
+        if quiet >= 2 {
+            trial.workload.quietAccounts = count - quiet..<count
+        } else if trial.connect.count > 1 {
+            trial.workload.quietAccounts = count..<count
+        }
     }
 
     private var hasOtherSystems: Bool {

@@ -44,7 +44,6 @@ struct MatrixExpansion {
             }
             try addColdKeys(to: &one, of: entries)
             try addAccounts(to: &one, of: entries)
-            try addQuietAccounts(to: &one, of: entries)
             if !one.has(.keys),
                 let shared = Self.sharedKeyCount(
                     of: entries, hasFaults: !matrix.faults.isEmpty, connects: !one.connect.isEmpty)
@@ -59,7 +58,8 @@ struct MatrixExpansion {
             let capacity = one.connect.isEmpty ? capacities.min() : nil
             var cell: [PlannedTrial] = []
             for system in systems {
-                let trial = try trial(of: system.value, at: system.place, one, capacity: capacity)
+                var trial = try trial(of: system.value, at: system.place, one, capacity: capacity)
+                addQuietAccounts(to: &trial, one, beside: entries)
                 if seen.insert(trial).inserted { cell.append(trial) }
             }
             if !cell.isEmpty { cells.append(cell) }

@@ -23,7 +23,7 @@ struct Evidence {
             unansweredKind(load), longLease(load), unfreedLock(load), lostService, unstakedFault(load),
             unstakedLoss(load), load.divergence, unreadReplica(load, servers), stuckKey(load), shortLease(load),
             missingRivals(load, servers),
-            unrepeatedDrill,
+            unrepeatedDrill, unstakedAccounts,
         ]
         return gaps.compactMap(\.self).first
     }
@@ -85,6 +85,11 @@ struct Evidence {
         guard record.plan.lacksQuietDrill, block.history?.fencing != nil else { return nil }
         return
             "held locks can hide a lost fencing counter; --repeat-drill CHECK runs your commands again with none held"
+    }
+
+    private var unstakedAccounts: String? {
+        guard record.plan.workload.quietAccounts?.isEmpty == true else { return nil }
+        return "the load used every account, which can hide a replica's loss; raise --key-count"
     }
 
     /// The further losses count as evidence only if each has struck, and service has come back.

@@ -114,6 +114,10 @@ public struct WorkloadOptions: Sendable, Hashable, Codable {
     public var keyPrefix: String?
     /// The steps of transactions; nil for the usual ones.
     public var transaction: TransactionShape?
+    /// A bank's last accounts, which are kept for stakes. They may lie beyond ``keyCount``.
+    ///
+    /// It is nil if none are needed, and empty if there is no room for them.
+    package var quietAccounts: Range<Int>?
 
     /// Creates a load.
     public init(

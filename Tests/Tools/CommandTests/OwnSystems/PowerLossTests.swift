@@ -251,19 +251,26 @@ struct PowerLossTests {
         }
     }
 
+    private static let drill = "--connect 127.0.0.1:1,127.0.0.1:2 --allow-harm --rate 100"
+
     @Test(
         "a user's bank with several nodes keeps some accounts quiet under faults",
         arguments: [
-            (["--nodes", "3"], "hotspot:0.5,1"), (["--nodes", "3", "--key-count", "64"], "hotspot:0.75,1"),
-            (["--nodes", "1"], "uniform"), (["--nodes", "3", "--keys", "uniform"], "uniform"),
-        ])
-    func quietAccounts(flags: [String], keys: String) async throws {
+            ("--nodes 3", "64,128"), ("--nodes 3 --key-count 2", "2,66"), ("--nodes 3 --keys zipf:0.9", "1000,1064"),
+            ("--nodes 1", nil), (Self.drill, "48,64"), (Self.drill + " --key-count 4", "2,4"),
+            (Self.drill + " --key-count 3", "3,3"),
+            (Self.drill + " --keys conflict:10 --key-count 64 --clients 60", "61,64"),
+        ] as [(String, String?)])
+    func quietAccounts(flags: String, range: String?) async throws {
         try await TemporaryFolder.with { folder in
             try "{service: bank, promise: atomic, start: ./bank, client: {adapter: ./adapter}}"
                 .write(to: folder.appending(path: "mine.yaml"), atomically: true, encoding: .utf8)
-            let words = ["run", "mine.yaml", "--dry-run", "--format", "json", "--fault", "1s kill 0 for 1s"]
-            let result = try await Command.run(words + flags, in: folder)
-            #expect(result.output.contains("\"\(keys)\""), "\(result.testDescription)")
+            let fault = flags.hasPrefix(Self.drill) ? "1s run: true" : "1s kill 0 for 1s"
+            let words = ["run", "mine.yaml", "--dry-run", "--format", "json", "--fault", fault]
+            let result = try await Command.run(words + flags.split(separator: " ").map(String.init), in: folder)
+            let plan = result.output.filter { !$0.isWhitespace }
+            #expect(plan.contains("keyCount"), "\(result.testDescription)")
+            #expect(plan.firstMatch(of: /"quietAccounts":\[(.*?)\]/).map { String($0.1) } == range)
         }
     }
 

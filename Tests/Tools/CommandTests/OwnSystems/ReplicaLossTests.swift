@@ -25,8 +25,8 @@ struct ReplicaLossTests {
 
     @Test(
         "a bank keeps some accounts quiet for that", .enabled(if: Tier.isAll),
-        arguments: ["all", "recent", "missed", "sound"])
-    func bank(way: String) async throws {
+        arguments: ["all", "recent", "missed", "sound"], ["", " --keys uniform --key-count 4"])
+    func bank(way: String, flags: String) async throws {
         let text = """
             service: bank
             promise: atomic
@@ -36,7 +36,7 @@ struct ReplicaLossTests {
             client:
               adapter: \(OwnSystem.python("bank_adapter.py"))
             """
-        let run = try await OwnSystem.run(text, Self.crash)
+        let run = try await OwnSystem.run(text, Self.crash + flags)
         let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
         let isCaught = verdict.isViolated || verdict.reason?.contains("different balances") == true
         #expect(way == "sound" ? verdict.isCorrect : isCaught, "\(run.result.testDescription)")
