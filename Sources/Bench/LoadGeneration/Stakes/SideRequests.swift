@@ -72,8 +72,11 @@ final class SideRequests<ProvidedService: Service> {
         // A rival that waits through a fault would cost the clients of a built-in system their connections.
         let cutsClients = plan.faults.contains { $0.separatedClients?.isEmpty == false }
         let mayHaveSplitBrain = plan.isFromFile && (plan.nodes > 1 || cutsClients)
-        let rivals = mayHaveSplitBrain ? StakedLocks.rivals(in: plan, among: session.share.clients.count) : []
-        return StakedLocks(plan, lockRequests(from: source), rivals: rivals)
+        let hasRealReplicas = plan.workload.keyPrefix != nil && plan.nodes > 1
+        let clients = StakedLocks.rivals(in: plan, among: session.share.clients.count)
+        return StakedLocks(
+            plan, lockRequests(from: source), rivals: mayHaveSplitBrain ? clients : [],
+            witnesses: hasRealReplicas ? clients : [])
     }
 
     /// Nil if the service has no locks.

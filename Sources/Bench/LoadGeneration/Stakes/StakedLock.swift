@@ -58,6 +58,8 @@ final class StakedLock {
     var client = 0
     /// The clients that ask for it as soon as it is held.
     var firstRivals: [Int] = []
+    /// The clients that ask for it beside the late rival, each through another node.
+    var lastRivals: [Int] = []
     var onGrant: (_ marker: String?) -> Void = { _ in }
     private var acquisitions = 0
     private var releases = 0
@@ -175,6 +177,7 @@ final class StakedLock {
                 }
             }
         }
+        addRivals(lastRivals)
         let wait = min(Self.leastWaitNanoseconds + 4 * grantNanoseconds, timeout / 2)
         requests.setAlarm(sent + wait) { [self] now in
             guard isWaiting else { return }

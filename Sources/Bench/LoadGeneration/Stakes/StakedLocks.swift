@@ -23,6 +23,8 @@ final class StakedLocks: Stakes {
     private let requests: StakedLock.Requests
     /// The clients that ask for a held lock from a fault on. A node may grant it while it is cut off, or once it is back.
     private let rivals: [Int]
+    /// A client for each node that must know all locks; empty unless those are a real system's.
+    private let witnesses: [Int]
     private var all: [StakedLock] = []
     /// Those that were taken long before a loss of power, and the ones among them that still wait for it.
     private var early: [StakedLock] = []
@@ -52,9 +54,10 @@ final class StakedLocks: Stakes {
     private var hasAged = false
     private var isLeaseTooLong = false
 
-    init(_ plan: PlannedTrial, _ requests: StakedLock.Requests, rivals: [Int] = []) {
+    init(_ plan: PlannedTrial, _ requests: StakedLock.Requests, rivals: [Int] = [], witnesses: [Int] = []) {
         self.plan = plan
         self.rivals = rivals
+        self.witnesses = witnesses
         self.requests = requests
     }
 
@@ -210,7 +213,7 @@ final class StakedLocks: Stakes {
         all.last(where: \.isHeld)?.addRivals(rivals)
         if !rivals.isEmpty, let named = planned?.separatedClients, !named.isEmpty {
             placeDuringCut(by: rivals.first { !named.contains($0) } ?? 0, at: now)
-        } else if !rivals.isEmpty, plan.nodes > 1 {
+        } else if !witnesses.isEmpty {
             latestOutage += 1
             stakeOutage(latestOutage, since: now, at: now)
         }
@@ -288,6 +291,7 @@ final class StakedLocks: Stakes {
         let lease = plan.workload.leaseNanoseconds
         let lock = StakedLock(slot: slot, lease: lease, timeout: plan.timeoutNanoseconds, requests, at: now)
         lock.retryNanoseconds = max(lock.retryNanoseconds, plan.pauseOfRivalsNanoseconds ?? 0)
+        if rivals.isEmpty { lock.lastRivals = witnesses }
         if plan.testsWholeLease {
             lock.marginNanoseconds = min(lock.marginNanoseconds, Self.leastMargin)
             lock.isTestedToEnd = true

@@ -24,6 +24,8 @@ struct StakedLockTests {
         var now: UInt64 = 0
         var isUp = true
         var locked: Set<UInt16> = []
+        /// The locks that the node of client 2 doesn't know.
+        var missed: Set<UInt16> = []
         var overlaps = 0
         var holds: [UInt16] = []
         private var alarms: [(due: UInt64, work: (UInt64) -> Void)] = []
@@ -34,16 +36,18 @@ struct StakedLockTests {
                 newLock: {
                     self.locks += 1
                     return self.locks
-                }, acquire: { lock, _, _, then in self.acquire(lock, then) }, setAlarm: { self.alarms.append(($0, $1)) }
+                }, acquire: { lock, _, client, then in self.acquire(lock, by: client, then) },
+                setAlarm: { self.alarms.append(($0, $1)) }
             )
         }
 
         private func soon(_ work: @escaping (UInt64) -> Void) { alarms.append((now + .milliseconds(1), work)) }
 
-        private func acquire(_ lock: UInt16, _ then: @escaping (StakedLock.Release?, UInt64) -> Void) {
+        private func acquire(_ lock: UInt16, by client: Int, _ then: @escaping (StakedLock.Release?, UInt64) -> Void) {
             soon { [self] now in
                 guard isUp else { return then(nil, now) }
-                guard locked.insert(lock).inserted else { return acquire(lock, then) }
+                let isUnknown = client == 2 && missed.remove(lock) != nil
+                guard locked.insert(lock).inserted || isUnknown else { return acquire(lock, by: client, then) }
                 if holds.contains(lock) { overlaps += 1 }
                 holds.append(lock)
                 then({ self.release(lock, $0) }, now)
@@ -65,13 +69,13 @@ struct StakedLockTests {
         }
     }
 
-    private func run(seconds: UInt64, rivals: Int = 0, fault: (Server) -> Void) throws -> (
+    private func run(seconds: UInt64, rivals: Int = 0, witnesses: Int = 0, fault: (Server) -> Void) throws -> (
         server: Server, heldAcross: Set<Int>?
     ) {
         let server = Server()
         var plan = try RecordExamples.plan()
         plan.faults = try (0...3).map { try TimedFault(parsing: "\($0)s pause 0") }
-        let stakes = StakedLocks(plan, server.requests, rivals: Array(0..<rivals))
+        let stakes = StakedLocks(plan, server.requests, rivals: Array(0..<rivals), witnesses: Array(0..<witnesses))
         stakes.place(before: 3, at: 0)
         #expect(stakes.isPlacing(at: 0))
         server.run(until: .milliseconds(2))
@@ -129,12 +133,22 @@ struct StakedLockTests {
 
     @Test("so is one that was granted during the fault, and forgotten after it")
     func missedGrant() throws {
-        let (server, _) = try run(seconds: 2, rivals: 3) { server in
+        let (server, _) = try run(seconds: 2, rivals: 3, witnesses: 3) { server in
             let table = server.locked
             server.run(until: .seconds(1))
             server.locked = table
         }
         #expect(server.overlaps > 0)
+    }
+
+    @Test("a product's node that has missed a grant is asked for it at the end", arguments: [false, true])
+    func missedByOneNode(misses: Bool) throws {
+        let (server, heldAcross) = try run(seconds: 1, witnesses: 3) { server in
+            let table = server.locked
+            server.run(until: .milliseconds(450))
+            if misses { server.missed = [server.locked.subtracting(table).max() ?? 0] }
+        }
+        #expect((server.overlaps > 0) == misses && heldAcross == [3])
     }
 
     @Test("each side of a cut has a rival for each node that its clients begin with")
