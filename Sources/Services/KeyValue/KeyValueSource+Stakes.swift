@@ -42,6 +42,17 @@ extension KeyValueSource: WriteStakingSource {
         }
     }
 
+    /// The keys that stakes may have written, and a sample of the load's.
+    package static func possibleKeys(options: WorkloadOptions, with extras: [ExtraWrite], sample: Int) -> [String] {
+        let stakes = (0..<firstSample).flatMap { stakedWrites($0, options: options, with: extras) }
+        var deletes = stakes.compactMap { $0.removal?.0 }
+        if let load = removals(options: options) {
+            deletes += (0..<load.count).evenSample(of: sample).map(load.operation)
+        }
+        let keys = deletes.compactMap { if case .delete(let key) = $0 { key.text } else { nil } }
+        return Set(keys).sorted()
+    }
+
     /// - Parameters:
     ///   - first: the value of a series' first put.
     ///   - other: a value for a cas; nil if the load has none.

@@ -52,7 +52,7 @@ package struct KnownServers: Sendable {
 
     /// The options with which the driver of Redis finds the primaries behind addresses; none if the first is the one.
     ///
-    /// - Parameter needsDriver: whether the load has an operation that only the driver can express.
+    /// - Parameter needsDriver: whether the trial needs something that only the driver can do.
     func options(for addresses: [String], keyPrefix: String?, needsDriver: Bool) -> VariantOptions {
         let known = addresses.compactMap { states[$0] }
         let (state, lacksSome) = (known.first, (1..<max(1, addresses.count)).contains(known.count))
@@ -61,6 +61,12 @@ package struct KnownServers: Sendable {
             return VariantOptions()
         }
         return VariantOptions([("mode", mode)])
+    }
+
+    /// Whether the addresses are those of one primary and some replicas.
+    func areReplicated(_ addresses: [String]) -> Bool {
+        let roles = addresses.compactMap { states[$0]?.facts["role"] }
+        return roles.contains("slave") && roles.count { $0 != "slave" } == 1
     }
 
     /// The identity of the server at an address; nil if unknown.

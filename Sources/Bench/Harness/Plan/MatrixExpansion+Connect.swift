@@ -47,9 +47,12 @@ extension MatrixExpansion {
                 // Redis has no command for a compare-and-set. Its driver sends a script.
                 let mixes =
                     matrix.mix.compactMap { try? OperationMix(parsing: $0.value) } + matrix.population.map(\.value.mix)
+                let addresses = matrix.connect.map(\.value)
+                // Only the driver compares the replicas after a drill.
+                let comparesReplicas = !matrix.faults.isEmpty && servers.areReplicated(addresses)
                 name.value.options = servers.options(
-                    for: matrix.connect.map(\.value), keyPrefix: matrix.keyPrefix.first?.value,
-                    needsDriver: mixes.contains { $0.kinds.contains("cas") })
+                    for: addresses, keyPrefix: matrix.keyPrefix.first?.value,
+                    needsDriver: comparesReplicas || mixes.contains { $0.kinds.contains("cas") })
             }
             systems.append(name)
         }

@@ -6,6 +6,12 @@ import ProtocolKit
 extension DescribedServers {
     private var replicated: (any ReplicatedServers)? { lent?.servers as? any ReplicatedServers }
 
+    /// Running servers get no marks, so only the load's data shows that their replicas follow.
+    func compareRunningReplicas(_ control: Control) {
+        guard layout == nil, let difference = replicated?.awaitEqualData(under: request.plan, control) else { return }
+        rejoining.update { $0.absence = difference }
+    }
+
     /// Waits before the load until the replicas follow. A replica that has no data yet can't take over.
     func surveyReplicas(_ control: Control) {
         guard let replicated, let layout else { return }
@@ -38,21 +44,7 @@ extension DescribedServers {
         if found.values.contains(true), let server = firstRunningServer(lackingMarkIn: found, control) {
             return "after the load, \(server) lacked an older write that others still had"
         }
-        return awaitEqualData(on: replicated, control)
-    }
-
-    /// A replica may have lost a part of the load's data, and still follow. A late write may make them differ briefly.
-    private func awaitEqualData(on servers: any ReplicatedServers, _ control: Control) -> String? {
-        let patience = Patience(nanoseconds: .seconds(5), isCancelled: control.isCancelled)
-        while true {
-            let isLast = patience.isOver
-            let digests = servers.digests(control).sorted { $0.key < $1.key }
-            let pairs = digests.flatMap { one in digests.map { (one, $0) } }
-            guard let (one, other) = pairs.first(where: { $0.value.shard == $1.value.shard && $0.value != $1.value })
-            else { return nil }
-            if isLast { return "after the load, \(name(of: one.key)) and \(name(of: other.key)) had different data" }
-            Pause.milliseconds(200)
-        }
+        return replicated.awaitEqualData(within: .seconds(5), naming: { name(of: ServerPlace($0)) }, control)
     }
 
     /// Writes marks until one can be read at every running server, or the time is over. Returns the last one.

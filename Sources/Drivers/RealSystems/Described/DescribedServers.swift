@@ -94,6 +94,7 @@ final class DescribedServers: ServerGroup {
         reviveAdapters()
         lent?.servers.redirectClients(control)
         awaitNodes(control)
+        compareRunningReplicas(control)
         recallTime.store(MonotonicClock.now(), ordering: .relaxed)
     }
 

@@ -24,6 +24,7 @@ final class PostgreSQLConnection: Connection {
         let text: String
 
         var isLockTimeout: Bool { code == "55P03" }
+        var isMissingTable: Bool { code == "42P01" }
     }
 
     /// The `application_name` of a direct connection.

@@ -1,6 +1,6 @@
 import Deployments
 
-// Only the nodes of a system file are checked, so the table goes away with their folders.
+// Only the nodes of a system file get marks, so their table goes away with their folders.
 extension PostgreSQLServers: ReplicatedServers {
     private var markTable: String { "\"\(tag)marks\"" }
 
@@ -21,14 +21,16 @@ extension PostgreSQLServers: ReplicatedServers {
         return found
     }
 
-    func digests(_ control: Control) -> [ServerPlace: DataDigest] {
-        guard schema == .rows || schema == .lists else { return [:] }
-        var digests: [ServerPlace: DataDigest] = [:]
-        for (server, endpoint) in endpoints.enumerated() {
+    func digests(_ control: Control) -> [DataDigest] {
+        guard schema == .rows || schema == .lists, endpoints.count > 1 else { return [] }
+        return endpoints.enumerated().compactMap { server, endpoint in
             let query = "SELECT concat(count(*), ' ', sum(hashtext(stored::text))) FROM \(table(on: server)) AS stored"
-            digests[ServerPlace(endpoint)] = (try? run(query, on: server, control).first).map { DataDigest(text: $0) }
+            switch try? attempt(query, on: server, control) {
+            case .success(let texts)?: return DataDigest(server: endpoint, text: texts.joined())
+            case .failure(let refusal)? where refusal.isMissingTable: return DataDigest(server: endpoint, text: "")
+            default: return nil
+            }
         }
-        return digests
     }
 
     /// `pg_stat_replication` doesn't say where a standby listens.

@@ -168,7 +168,7 @@ final class PostgreSQLServers: ServerGroup {
         }
     }
 
-    private func attempt(
+    func attempt(
         _ statements: String, on server: Int, _ control: Control
     ) throws -> Result<[String], PostgreSQLConnection.Refusal> {
         try control.ask(server) { seat, call in

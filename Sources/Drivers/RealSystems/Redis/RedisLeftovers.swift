@@ -46,7 +46,7 @@ extension RedisNodes: SharedServers {
 
     var ownPrefix: String { plan.workload.keyPrefix ?? "" }
 
-    private var heartbeat: Bytes { Bytes(ownPrefix + SignOfLife.heartbeatName) }
+    var heartbeat: Bytes { Bytes(ownPrefix + SignOfLife.heartbeatName) }
 
     func beat(_ number: Int, _ control: Control) throws {
         let outcomes = perform(.put(key: heartbeat, value: Bytes("\(number)")), control)

@@ -61,7 +61,7 @@ extension RedisNodes {
     }
 
     /// Runs a change of the map, and notes whether it has replaced a primary.
-    private func notingFailover(_ change: () throws -> Void) rethrows {
+    func notingFailover(_ change: () throws -> Void) rethrows {
         let former = Set(holders.map(\.endpoint.address))
         try change()
         if !former.isSubset(of: holders.map(\.endpoint.address)) { hasFailedOver.set(true) }

@@ -32,37 +32,6 @@ extension RedisNodes: ReplicatedServers {
         }
     }
 
-    /// A replica has the replication ID of its primary.
-    func digests(_ control: Control) -> [ServerPlace: DataDigest] {
-        // Locks expire at any moment.
-        guard plan.family != .locks, topology.value.mode != .independent else { return [:] }
-        return dataNodes.value.compactMapValues { node in
-            guard let shard = try? facts(["INFO", "replication"], of: node, control)["master_replid"],
-                let digest = try? digest(of: node, control)
-            else { return nil }
-            return DataDigest(shard: topology.value.mode == .cluster ? shard : "", text: "\(digest)")
-        }
-    }
-
-    /// Nil if the server refuses a read.
-    private func digest(of node: RedisNode, _ control: Control) throws -> Int? {
-        guard case .array(let listed)? = try pipeline([["KEYS", "*"]], to: node, control).first else { return nil }
-        let prefix = plan.workload.keyPrefix ?? ""
-        let keys = listed.compactMap(\.text).filter { $0.hasPrefix(prefix) }.sorted()
-        let opening = topology.value.mode == .cluster ? [["READONLY"]] : []
-        var hasher = Hasher()
-        hasher.combine(keys)
-        let sample = keys.evenSample(of: 100_000)
-        for start in stride(from: 0, to: sample.count, by: 500) {
-            let reads = sample[start...].prefix(500).map { ["GET", $0] }
-            for answer in try pipeline(opening + reads, to: node, control) {
-                if case .error = answer { return nil }
-                hasher.combine(answer)
-            }
-        }
-        return hasher.finalize()
-    }
-
     func followers(of places: [ServerPlace], _ control: Control) -> [ServerPlace] {
         places.compactMap { dataNodes.value[$0] }.flatMap { (try? replicas(of: $0, onlyOnline: true, control)) ?? [] }
             .map { ServerPlace($0.endpoint) }
@@ -110,7 +79,7 @@ extension RedisNodes: ReplicatedServers {
         }
     }
 
-    private func replicas(of primary: RedisNode, onlyOnline: Bool = false, _ control: Control) throws -> [RedisNode] {
+    func replicas(of primary: RedisNode, onlyOnline: Bool = false, _ control: Control) throws -> [RedisNode] {
         let facts = try facts(["INFO", "replication"], of: primary, control)
         guard !facts.isEmpty else { throw DeploymentError("\(primary.endpoint.address) doesn't list its replicas") }
         let lines = facts.values.filter { !onlyOnline || $0.contains(",state=online") }

@@ -33,6 +33,8 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
     private var isSurrounded = false
     /// A member that took no connections after the restarts.
     private var closedMember: Int?
+    /// Says which replicas had different data after the faults.
+    private var divergence: String?
     /// Whether the cluster is kept for the next block.
     private var staysUp = false
     /// How long the members took to be ready.
@@ -181,7 +183,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
             abilities.withholdSyncs = { try managed.withholdSyncs(of: $0.map { Int($0.rawValue) }, $1) }
             // A restart could hide that a node hasn't come back.
             abilities.nextLoss = { [self] in
-                closedMember == nil && !servers.lacksNode ? managed.power?.decideNextLoss() : nil
+                closedMember == nil && divergence == nil && !servers.lacksNode ? managed.power?.decideNextLoss() : nil
             }
         }
         if let hosts = cluster.value?.layout.hostNetwork {
@@ -205,6 +207,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
             if !request.isCancelled { closedMember = cluster.layout.members.first(where: cluster.isClosed) }
         }
         servers.redirectClients(control)
+        divergence = divergence ?? (servers as? any ReplicatedServers)?.awaitEqualData(under: request.plan, control)
     }
 
     private func invitation() -> String {
@@ -337,7 +340,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
         if let note = Self.note(onWeakReadsIn: trial) { seen.notes.append(note) }
         seen.extras["elections"] = elections.map { Double($0) }
         seen.staysUp = staysUp
-        if let absence = closedMember.map({ "node \($0) took no connections after its restart" }) {
+        if let absence = closedMember.map({ "node \($0) took no connections after its restart" }) ?? divergence {
             seen.blindSpots.append(absence)
             seen.absence = seen.absence ?? absence
         }

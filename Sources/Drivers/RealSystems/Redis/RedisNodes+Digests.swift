@@ -1,0 +1,84 @@
+import ByteCoding
+import KeyValue
+import ProtocolKit
+import RESP
+
+// What each primary and each replica has of the load's data.
+extension RedisNodes {
+    private static let mostKeys = 100_000
+
+    func digests(_ control: Control) -> [DataDigest] {
+        guard topology.value.mode != .independent else { return [] }
+        // Locks expire at any moment, and only running servers have a heartbeat.
+        guard plan.family != .locks || plan.subject.sharesServers else { return [] }
+        let nodes = nodesWithData(control)
+        guard nodes.count > 1 else { return [] }
+        guard plan.subject.sharesServers else { return nodes.compactMap { try? digest(ofPrivate: $0, control) } }
+        let keys = possibleKeys
+        return nodes.compactMap { try? digest(ofRunning: $0, keys: keys, control) }
+    }
+
+    /// The servers that have had marks. Without marks, those that are listed, and the ones that their guides name.
+    private func nodesWithData(_ control: Control) -> [RedisNode] {
+        guard dataNodes.value.isEmpty else { return dataNodes.value.sorted { $0.key < $1.key }.map(\.value) }
+        let found = topology.value
+        if found.mode == .cluster { try? notingFailover { try askForPrimaries(control) } }
+        // Sentinel discards the data of a deposed primary, but only after many seconds.
+        let listed = found.mode == .sentinel ? [] : endpoints.indices.map(node)
+        let named = found.guides.isEmpty ? [] : holders.flatMap { (try? replicas(of: $0, control)) ?? [] }
+        return (holders + listed + named).orderedGroups(by: \.endpoint.address).map(\.members[0])
+    }
+
+    /// A search would visit all keys of others.
+    private var possibleKeys: [String] {
+        guard plan.family != .locks else { return [heartbeat.text] }
+        return KeyValueSource.possibleKeys(options: plan.workload, with: plan.extraWrites ?? [], sample: Self.mostKeys)
+    }
+
+    private func digest(ofPrivate node: RedisNode, _ control: Control) throws -> DataDigest? {
+        let isCluster = topology.value.mode == .cluster
+        // A replica has the replication ID of its primary.
+        guard let shard = isCluster ? try facts(["INFO", "replication"], of: node, control)["master_replid"] : "",
+            case .array(let listed)? = try pipeline([["KEYS", "*"]], to: node, control).first
+        else { return nil }
+        let keys = listed.compactMap(\.text).filter { $0.hasPrefix(ownPrefix) }.sorted()
+        let values = try digest(of: keys.evenSample(of: Self.mostKeys), at: node, control)
+        return values.map { DataDigest(server: node.endpoint, shard: shard, text: "\(keys.hashValue) \($0)") }
+    }
+
+    private func digest(ofRunning node: RedisNode, keys: [String], _ control: Control) throws -> DataDigest? {
+        let found = topology.value
+        guard let shard = found.mode == .cluster ? try shard(of: node, control) : 0 else { return nil }
+        let own = keys.filter { found.map.place(of: Bytes($0)) == shard }
+        return try digest(of: own, at: node, control).map {
+            DataDigest(server: node.endpoint, shard: "\(shard)", text: $0)
+        }
+    }
+
+    /// The place of a node's primary among the ``holders``; nil if that has no slots.
+    private func shard(of member: RedisNode, _ control: Control) throws -> Int? {
+        let facts = try facts(["INFO", "replication"], of: member, control)
+        let port = facts["master_port"].flatMap { Int64($0) }
+        let followed = port.flatMap { node(host: facts["master_host"] ?? "", port: $0, namedBy: member.endpoint) }
+        return holders.firstIndex { $0.endpoint.address == (followed ?? member).endpoint.address }
+    }
+
+    /// Nil if the server refuses a read for another reason than a lack of data.
+    private func digest(of keys: [String], at node: RedisNode, _ control: Control) throws -> String? {
+        let opening = topology.value.mode == .cluster ? [["READONLY"]] : []
+        // The answers to one batch wait in the server's memory.
+        let batch = min(500, 1 + (1 << 20) / max(1, plan.valueBytes.upperBound))
+        var hasher = Hasher()
+        for start in stride(from: 0, to: keys.count, by: batch) {
+            guard !control.isCancelled() else { return nil }
+            let reads = keys[start...].prefix(batch).map { ["GET", $0] }
+            for answer in try pipeline(opening + reads, to: node, control) {
+                if case .error(let line) = answer {
+                    return ["LOADING", "MASTERDOWN"].contains(where: line.text.hasPrefix) ? "none" : nil
+                }
+                hasher.combine(answer)
+            }
+        }
+        return "\(hasher.finalize())"
+    }
+}

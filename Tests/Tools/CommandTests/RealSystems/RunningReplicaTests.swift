@@ -1,0 +1,80 @@
+import Records
+import Testing
+import Tier
+
+@Suite("Replicas that get no load in a drill", .slow, .takingTurns, .serialized, .timeLimit(.minutes(20)))
+struct RunningReplicaTests {
+    /// Runs a drill of one command, and expects a pass only if that leaves the replica alone.
+    private func drill(_ subject: String, command: String, harming port: UInt16?) async throws {
+        let flags = "--rate 300 --key-count 4 --warm-up 0s --duration 2s --drill-evidence exit-code"
+        let run = try await RealRun("\(subject) \(flags) --fault '1s run: \(port == nil ? "true" : command)'")
+        let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
+        guard let port else { return #expect(verdict.isCorrect, "\(run.result.testDescription)") }
+        #expect(verdict.reason?.contains(":\(port) had different data") == true, "\(run.result.testDescription)")
+    }
+
+    private func awaitLink(of replica: UInt16, in own: OwnServers) async throws {
+        try await own.shell("until redis-cli -p \(replica) info | grep -q link_status:up; do sleep 0.05; done")
+    }
+
+    @Test(
+        "a replica of Redis must keep what the load doesn't overwrite, and follow under locks", .needs("redis-server"),
+        arguments: Tier.sample(
+            1,
+            of: [
+                ("redis", "flushall"), ("redis", ""), ("redis-server-lock", "replicaof 127.0.0.1 1"),
+                ("redis-server-lock", ""),
+            ]))
+    func redis(system: String, command: String) async throws {
+        try await OwnServers.with { own in
+            let primary = try await own.redis("--repl-diskless-sync-delay 0")
+            let replica = try await own.redis("--replicaof 127.0.0.1 \(primary) --replica-read-only no")
+            try await awaitLink(of: replica, in: own)
+            try await drill(
+                "\(system) --connect 127.0.0.1:\(primary),127.0.0.1:\(replica)",
+                command: "redis-cli -p \(replica) \(command)", harming: command.isEmpty ? nil : replica)
+        }
+    }
+
+    @Test(
+        "so must one in a Redis Cluster that isn't listed", .needs("redis-server"), .enabled(if: Tier.isAll),
+        arguments: [true, false])
+    func cluster(isFlushed: Bool) async throws {
+        try await OwnServers.with { own in
+            var ports: [UInt16] = []
+            for number in 0..<6 {
+                let cluster =
+                    "--cluster-enabled yes --cluster-config-file \(number).conf --cluster-port \(try own.port())"
+                ports.append(try await own.redis(cluster + " --repl-diskless-sync-delay 0 --replica-read-only no"))
+            }
+            let addresses = ports.map { "127.0.0.1:\($0)" }
+            try await own.shell(
+                "redis-cli --cluster create \(addresses.joined(separator: " ")) --cluster-replicas 1 --cluster-yes")
+            for port in ports {
+                try await own.shell("until redis-cli -p \(port) cluster info | grep -q state:ok; do sleep 0.1; done")
+            }
+            for replica in ports[3...] { try await awaitLink(of: replica, in: own) }
+            let flush = ports[3...].map { "redis-cli -p \($0) flushall" }.joined(separator: "; ")
+            let run = try await RealRun(
+                "--connect redis://\(addresses[0]) --rate 300 --key-count 4 --warm-up 0s --duration 2s "
+                    + "--drill-evidence exit-code --fault '1s run: \(isFlushed ? flush : "true")'")
+            let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
+            let isCaught = verdict.reason?.contains("had different data") == true
+            #expect(isFlushed ? isCaught : verdict.isCorrect, "\(run.result.testDescription)")
+        }
+    }
+
+    @Test(
+        "a standby of PostgreSQL must replay the load", .needs("postgresql"), .enabled(if: Tier.isAll),
+        arguments: [true, false])
+    func standby(isStopped: Bool) async throws {
+        try await OwnServers.with { own in
+            let primary = try await OwnPostgreSQL(own)
+            let standby = try await OwnPostgreSQL(own, following: primary)
+            try await drill(
+                "--connect postgresql://ann@127.0.0.1:\(primary.port),127.0.0.1:\(standby.port)/postgres",
+                command: "\(standby.psql()) -c \"SELECT pg_wal_replay_pause()\"",
+                harming: isStopped ? standby.port : nil)
+        }
+    }
+}
