@@ -9,12 +9,30 @@ struct OutageStakes<Operation> {
     /// Only the latest fault's writes go on.
     var latest = 0
     var client = 0
+    var hasLeadUp = false
 }
 
 // A node has to catch up with the writes during a fault. The load would overwrite them as soon as the node is back.
 extension StakedWrites {
     /// Replicas that may lag get more than this; see ``ReplicaStakes``.
     private var stakesOutages: Bool { probes == nil && plan.nodes > 1 && plan.workload.keyPrefix != nil }
+
+    /// Writes new keys at several distances before the first 64 faults.
+    ///
+    /// A node may lose its latest writes, and the one just before its fault may not have reached it.
+    func leadUpToOutages(at now: UInt64) {
+        guard stakesOutages, !plan.losesPower, !outage.hasLeadUp else { return }
+        outage.hasLeadUp = true
+        for fault in plan.faults.filter(\.threatensState).prefix(64) {
+            let distance = plan.warmUpNanoseconds + fault.afterNanoseconds
+            for lead in [25, 100, 400, 1_600].map(UInt64.milliseconds) where lead < distance {
+                setAlarm(now + distance - lead) { [self] _ in
+                    guard let stake = series(for: .tick).first else { return }
+                    write([stake]) { _ in }
+                }
+            }
+        }
+    }
 
     /// Gives new keys the values that the fault's writes will change.
     func prepareOutage() {

@@ -84,6 +84,7 @@ extension StakedWrites {
 
     /// A crash may cost replicas their recent writes. So a user's store also gets an old one of each kind.
     func placeAtStart(at now: UInt64) {
+        leadUpToOutages(at: now)
         guard probes != nil, plan.isFromFile, replicas.spreadTime == nil else { return }
         let spread = ConvergenceTimes.spreadNanoseconds + Self.tickNanoseconds
         replicas.spreadTime = now + spread

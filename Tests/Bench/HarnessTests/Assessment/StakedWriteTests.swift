@@ -29,6 +29,28 @@ struct StakedWriteTests {
         #expect(!stakes.isPlacing(at: .seconds(1)))
     }
 
+    @Test("real replicas get new keys at several distances before a fault", arguments: [1, 3])
+    func leadUp(nodes: Int) throws {
+        var plan = PlannedTrial(
+            variant: "any", subject: .cluster, family: .consensus, nodes: nodes,
+            workload: WorkloadOptions(mix: try OperationMix(parsing: "put"), keyPrefix: "a"))
+        plan.warmUpNanoseconds = 0
+        plan.faults = [try TimedFault(parsing: "1s kill 0")]
+        var times: [UInt64] = []
+        let setAlarm: NodeWatch.SetAlarm = { time, work in
+            times.append(time / 1_000_000)
+            work(time)
+        }
+        let writes = StakedWrites<KeyValueCommand>(of: KeyValueSource.self, plan, probes: nil, setAlarm: setAlarm) {
+            _, _, then in
+            then(StakeReceipt(client: 0, time: 0, node: nil))
+        }
+        let stakes = try #require(writes)
+        stakes.placeAtStart(at: 0)
+        #expect(times.sorted() == (nodes > 1 ? [600, 900, 975] : []))
+        #expect(Set(stakes.placed.map(\.removal?.shellCommand)).count == 1 + times.count)
+    }
+
     @Test("a cas is staked although the load has none, and one that creates a key needs no delete")
     func extras() throws {
         let options = WorkloadOptions(mix: try OperationMix(parsing: "get=1,put=1"))
