@@ -7,6 +7,21 @@ import Workload
 
 @Suite("Bank load")
 struct BankSourceTests {
+    @Test("the load spares the quiet accounts, and stakes from early and late stay on them", arguments: [32, 64])
+    func quietAccounts(keyCount: Int) throws {
+        var options = WorkloadOptions(mix: try OperationMix(parsing: "transfer"), keyCount: keyCount, keyPrefix: "a")
+        options.quietAccounts = 32..<64
+        var source = BankSource(user: 1, users: 2, options: options)
+        let accounts = { (operation: BankOperation) -> [UInt32] in
+            if case .transfer(_, let from, let to, _, _) = operation { [from, to].sorted() } else { [] }
+        }
+        #expect((0..<2_000).flatMap { _ in accounts(source.next()) }.max() == 31)
+        let stakes = (0..<100).flatMap { BankSource.stakedWrites($0, options: options, with: []) }
+        let latest = Dictionary(stakes.enumerated().map { (accounts($1.write), $0) }) { $1 }
+        #expect(latest.keys.joined().sorted() == Array(32..<62))
+        #expect(Set(latest.values.map { $0 / 25 }) == [0, 1, 2, 3])
+    }
+
     @Test("transfers touch two participants, with any number of accounts", arguments: [2, 3, 30, 841, 842, 2_000])
     func spread(accounts: Int) throws {
         var options = WorkloadOptions(mix: try OperationMix(parsing: "transfer"), keyCount: accounts)

@@ -153,10 +153,10 @@ extension MatrixExpansion {
         guard entries.contains(where: { $0.file != nil || $0.client?.outside == nil }) else { return }
         let distributions = [trial.workload.keys] + (trial.population ?? []).compactMap(\.keys)
         let hasAccountForEachUser = distributions.contains { if case .conflict = $0 { true } else { false } }
-        let leastBusy = max(2, hasAccountForEachUser ? trial.clients * trial.inFlight + 1 : 0)
+        let leastBusy = hasAccountForEachUser ? trial.clients * trial.inFlight + 1 : 0
         // Further accounts of a running bank may be in use.
-        let quiet = min(max(2, count / 4), 64, count - leastBusy)
-        if quiet >= 2 {
+        let quiet = min(count / 2, 64, count - leastBusy)
+        if quiet >= 16 {
             trial.workload.quietAccounts = count - quiet..<count
         } else if trial.connect.count > 1 {
             trial.workload.quietAccounts = count..<count

@@ -89,7 +89,7 @@ struct Evidence {
 
     private var unstakedAccounts: String? {
         guard record.plan.workload.quietAccounts?.isEmpty == true else { return nil }
-        return "the load used every account, which can hide a replica's loss; raise --key-count"
+        return "a load on so few accounts can hide a replica's loss; raise --key-count"
     }
 
     /// The further losses count as evidence only if each has struck, and service has come back.
