@@ -34,6 +34,12 @@ struct Failure: Error {
     /// The server's bytes are no answer in its protocol.
     static func malformed(_ text: String) -> Failure { .unknown(.malformedAnswer, text) }
 
+    /// Whether the text is that of a server that runs, even if the connection has failed.
+    var hasServersWords: Bool {
+        ["etcdserver: ", "FATAL: ", "HTTP 429", "LOADING ", "BUSY ", "MASTERDOWN ", "ERR "].contains(
+            where: text.contains)
+    }
+
     /// Whether the same request can be sent again, and may then succeed.
     var isPassing: Bool { !isUnknown && [.noLeader, .overloaded, .unreachable].contains(error) }
 }

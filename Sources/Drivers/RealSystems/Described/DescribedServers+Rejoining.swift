@@ -32,6 +32,7 @@ extension DescribedServers {
         var mark: Int?
         /// The replicas that never showed it, such as those that send all clients to the primary.
         var unreadableServers: Set<ServerPlace> = []
+        var comparison = ReplicaComparison()
         /// The nodes that a fault has killed, and none has restarted.
         var killed: Set<Int> = []
         /// Says which node didn't serve one of those after the faults; nil if enough did.
@@ -61,6 +62,7 @@ extension DescribedServers {
 
     /// Notes before the load which nodes serve each request.
     func surveyNodes(_ control: Control) {
+        surveyRunningReplicas(control)
         guard checksNodes else { return }
         surveyReplicas(control)
         let writers = endpoints.indices.filter { deputies.value[$0] == nil }

@@ -6,9 +6,17 @@ import ProtocolKit
 extension DescribedServers {
     private var replicated: (any ReplicatedServers)? { lent?.servers as? any ReplicatedServers }
 
+    func surveyRunningReplicas(_ control: Control) {
+        guard layout == nil else { return }
+        let comparison = ReplicaComparison(before: request.plan, of: replicated, control)
+        rejoining.update { $0.comparison = comparison }
+    }
+
     /// Running servers get no marks, so only the load's data shows that their replicas follow.
     func compareRunningReplicas(_ control: Control) {
-        guard layout == nil, let difference = replicated?.awaitEqualData(under: request.plan, control) else { return }
+        guard layout == nil else { return }
+        let comparison = rejoining.value.comparison
+        guard let difference = comparison.awaitEqualData(on: replicated, under: request.plan, control) else { return }
         rejoining.update { $0.absence = difference }
     }
 
@@ -44,7 +52,8 @@ extension DescribedServers {
         if found.values.contains(true), let server = firstRunningServer(lackingMarkIn: found, control) {
             return "after the load, \(server) lacked an older write that others still had"
         }
-        return replicated.awaitEqualData(within: .seconds(5), naming: { name(of: ServerPlace($0)) }, control)
+        return ReplicaComparison().awaitEqualData(
+            on: replicated, within: .seconds(5), naming: { name(of: ServerPlace($0)) }, control)
     }
 
     /// Writes marks until one can be read at every running server, or the time is over. Returns the last one.

@@ -43,6 +43,7 @@ extension DescribedServers {
             ? [
                 "all nodes took writes, so the clients used them all; with 'writers: all' beside driver:, the load starts sooner"
             ] : []
+        seen.notes += rejoining.value.comparison.notes
         if let note = noteOnSlowLeader(in: trial) { seen.notes.append(note) }
         addCost(of: trial, to: &seen)
         if system.file.service == .lists, lent == nil {

@@ -171,11 +171,17 @@ final class PostgreSQLServers: ServerGroup {
     func attempt(
         _ statements: String, on server: Int, _ control: Control
     ) throws -> Result<[String], PostgreSQLConnection.Refusal> {
-        try control.ask(server) { seat, call in
+        try control.explained(outcome(of: statements, on: server, control), of: server)
+    }
+
+    func outcome(
+        of statements: String, on server: Int, _ control: Control
+    ) -> Result<Result<[String], PostgreSQLConnection.Refusal>, Failure> {
+        control.askEach([server], within: .seconds(10)) { _, seat, call in
             self.controlRoute(seat, to: server).use(call) {
                 $0.attempt(statements, call) { call.answer($0.map(\.texts)) }
             }
-        }
+        }[0]
     }
 
     @discardableResult

@@ -13,7 +13,12 @@ extension Redis {
 extension RedisNodes: SharedServers {
     /// Sends commands to one node in one write, on a connection that stays open.
     func pipeline(_ commands: [[String]], to node: RedisNode, _ control: Control) throws -> [RESPValue] {
-        let outcome: Result<[RESPValue], Failure> = control.askEach([node.server], within: .seconds(5)) {
+        try outcome(of: commands, at: node, control)
+            .mapError { DeploymentError("\(node.endpoint.address): \(Printable.line($0.text))") }.get()
+    }
+
+    func outcome(of commands: [[String]], at node: RedisNode, _ control: Control) -> Result<[RESPValue], Failure> {
+        control.askEach([node.server], within: .seconds(5)) {
             [self] _, _, call in
             control.kept("\(node.endpoint.address)") { route($0, to: node, for: .data) }.use(call) { connection in
                 var answers: [RESPValue] = []
@@ -25,7 +30,6 @@ extension RedisNodes: SharedServers {
                 }
             }
         }[0]
-        return try outcome.mapError { DeploymentError("\(node.endpoint.address): \(Printable.line($0.text))") }.get()
     }
 
     /// Sends a command about a key to its primary, or to each of independent servers.

@@ -1,21 +1,42 @@
 import ByteCoding
+import Deployments
 import KeyValue
+import LoopbackRuntime
 import ProtocolKit
 import RESP
 
 // What each primary and each replica has of the load's data.
 extension RedisNodes {
     private static let mostKeys = 100_000
+    private static let lackOfSlots = "it has no slots, and follows no primary that has"
 
     func digests(_ control: Control) -> [DataDigest] {
         guard topology.value.mode != .independent else { return [] }
         // Locks expire at any moment, and only running servers have a heartbeat.
         guard plan.family != .locks || plan.subject.sharesServers else { return [] }
-        let nodes = nodesWithData(control)
+        let nodes = (nodesWithData(control) + comparedNodes.value).orderedGroups(by: \.endpoint.address).map(
+            \.members[0])
+        comparedNodes.set(nodes)
         guard nodes.count > 1 else { return [] }
-        guard plan.subject.sharesServers else { return nodes.compactMap { try? digest(ofPrivate: $0, control) } }
-        let keys = possibleKeys
-        return nodes.compactMap { try? digest(ofRunning: $0, keys: keys, control) }
+        let keys = plan.subject.sharesServers ? possibleKeys : nil
+        return nodes.compactMap { digest(of: $0, keys: keys, control) }
+    }
+
+    /// Nil if the server is down.
+    ///
+    /// - Parameter keys: nil if the server may be searched.
+    private func digest(of node: RedisNode, keys: [String]?, _ control: Control) -> DataDigest? {
+        var greeting = outcome(of: [["PING"]], at: node, control)
+        // The connection may be from before a restart.
+        if case .failure(let failure) = greeting, failure.error == .disconnected {
+            greeting = outcome(of: [["PING"]], at: node, control)
+        }
+        if case .failure(let failure) = greeting { return DataDigest(server: node.endpoint, failure: failure) }
+        do {
+            return try keys.map { try digest(ofRunning: node, keys: $0, control) } ?? digest(ofPrivate: node, control)
+        } catch {
+            return DataDigest(server: node.endpoint, refusal: ServerLogin.shown("\(error)", login: login))
+        }
     }
 
     /// The servers that have had marks. Without marks, those that are listed, and the ones that their guides name.
@@ -26,7 +47,7 @@ extension RedisNodes {
         // Sentinel discards the data of a deposed primary, but only after many seconds.
         let listed = found.mode == .sentinel ? [] : endpoints.indices.map(node)
         let named = found.guides.isEmpty ? [] : holders.flatMap { (try? replicas(of: $0, control)) ?? [] }
-        return (holders + listed + named).orderedGroups(by: \.endpoint.address).map(\.members[0])
+        return holders + listed + named
     }
 
     /// A search would visit all keys of others.
@@ -35,24 +56,27 @@ extension RedisNodes {
         return KeyValueSource.possibleKeys(options: plan.workload, with: plan.extraWrites ?? [], sample: Self.mostKeys)
     }
 
-    private func digest(ofPrivate node: RedisNode, _ control: Control) throws -> DataDigest? {
+    private func digest(ofPrivate node: RedisNode, _ control: Control) throws -> DataDigest {
         let isCluster = topology.value.mode == .cluster
+        let facts = isCluster ? try facts(["INFO", "replication"], of: node, control) : [:]
         // A replica has the replication ID of its primary.
-        guard let shard = isCluster ? try facts(["INFO", "replication"], of: node, control)["master_replid"] : "",
+        guard let shard = isCluster ? facts["master_replid"] : "",
             case .array(let listed)? = try pipeline([["KEYS", "*"]], to: node, control).first
-        else { return nil }
+        else { throw DeploymentError("it doesn't answer INFO or KEYS") }
         let keys = listed.compactMap(\.text).filter { $0.hasPrefix(ownPrefix) }.sorted()
+        let isHolder = holders.contains { ServerPlace($0.endpoint) == ServerPlace(node.endpoint) }
+        if facts["role"] == "master", keys.isEmpty, !isHolder { throw DeploymentError(Self.lackOfSlots) }
         let values = try digest(of: keys.evenSample(of: Self.mostKeys), at: node, control)
-        return values.map { DataDigest(server: node.endpoint, shard: shard, text: "\(keys.hashValue) \($0)") }
+        return DataDigest(server: node.endpoint, shard: shard, text: "\(keys.hashValue) \(values)")
     }
 
-    private func digest(ofRunning node: RedisNode, keys: [String], _ control: Control) throws -> DataDigest? {
+    private func digest(ofRunning node: RedisNode, keys: [String], _ control: Control) throws -> DataDigest {
         let found = topology.value
-        guard let shard = found.mode == .cluster ? try shard(of: node, control) : 0 else { return nil }
-        let own = keys.filter { found.map.place(of: Bytes($0)) == shard }
-        return try digest(of: own, at: node, control).map {
-            DataDigest(server: node.endpoint, shard: "\(shard)", text: $0)
+        guard let shard = found.mode == .cluster ? try shard(of: node, control) : 0 else {
+            throw DeploymentError(Self.lackOfSlots)
         }
+        let own = keys.filter { found.map.place(of: Bytes($0)) == shard }
+        return DataDigest(server: node.endpoint, shard: "\(shard)", text: try digest(of: own, at: node, control))
     }
 
     /// The place of a node's primary among the ``holders``; nil if that has no slots.
@@ -63,19 +87,16 @@ extension RedisNodes {
         return holders.firstIndex { $0.endpoint.address == (followed ?? member).endpoint.address }
     }
 
-    /// Nil if the server refuses a read for another reason than a lack of data.
-    private func digest(of keys: [String], at node: RedisNode, _ control: Control) throws -> String? {
+    private func digest(of keys: [String], at node: RedisNode, _ control: Control) throws -> String {
         let opening = topology.value.mode == .cluster ? [["READONLY"]] : []
         // The answers to one batch wait in the server's memory.
         let batch = min(500, 1 + (1 << 20) / max(1, plan.valueBytes.upperBound))
         var hasher = Hasher()
         for start in stride(from: 0, to: keys.count, by: batch) {
-            guard !control.isCancelled() else { return nil }
+            guard !control.isCancelled() else { throw DeploymentError("the run was stopped") }
             let reads = keys[start...].prefix(batch).map { ["GET", $0] }
             for answer in try pipeline(opening + reads, to: node, control) {
-                if case .error(let line) = answer {
-                    return ["LOADING", "MASTERDOWN"].contains(where: line.text.hasPrefix) ? "none" : nil
-                }
+                if case .error(let line) = answer { throw DeploymentError(line.text) }
                 hasher.combine(answer)
             }
         }

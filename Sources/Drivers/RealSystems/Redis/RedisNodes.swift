@@ -42,6 +42,8 @@ final class RedisNodes: ServerGroup {
     let heartbeatHolders = Guarded(HeartbeatHolders())
     /// The servers that have been seen as a primary or a replica when a mark was written.
     let dataNodes = Guarded<[ServerPlace: RedisNode]>([:])
+    /// The servers whose data has been asked for. One that leaves its primary is no longer named by it.
+    let comparedNodes = Guarded<[RedisNode]>([])
     /// Whether a primary was replaced during the trial.
     let hasFailedOver = Guarded(false)
     /// The primary that the Sentinels named for the final reads; nil if they didn't agree on one.

@@ -33,6 +33,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
     private var isSurrounded = false
     /// A member that took no connections after the restarts.
     private var closedMember: Int?
+    private var comparison = ReplicaComparison()
     /// Says which replicas had different data after the faults.
     private var divergence: String?
     /// Whether the cluster is kept for the next block.
@@ -68,6 +69,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
         // A trial with cues looks for a defect, and not for speed.
         if kept == nil, !request.plan.followsEvents { try product.warmUp(servers, control) }
         startNanoseconds = MonotonicClock.now() - started
+        comparison = ReplicaComparison(before: request.plan, of: replicated, control)
         // The messages of a block must not reach the next one.
         guard let shelf = request.kept, product.network == nil else { return }
         staysUp = kept != nil || startNanoseconds > shelf.quickStartNanoseconds
@@ -99,7 +101,10 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
             guard !isRemoved, cause is DeploymentError else { throw cause }
             throw DeploymentError("\(cause); if it has left any data, 'coordbench clean' finds that")
         }
+        comparison = ReplicaComparison(before: request.plan, of: replicated, control)
     }
+
+    private var replicated: (any ReplicatedServers)? { servers as? any ReplicatedServers }
 
     /// Adds the member's name and the end of its output to a lasting trouble.
     private func explained(_ error: any Error) -> any Error {
@@ -207,7 +212,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
             if !request.isCancelled { closedMember = cluster.layout.members.first(where: cluster.isClosed) }
         }
         servers.redirectClients(control)
-        divergence = divergence ?? (servers as? any ReplicatedServers)?.awaitEqualData(under: request.plan, control)
+        divergence = divergence ?? comparison.awaitEqualData(on: replicated, under: request.plan, control)
     }
 
     private func invitation() -> String {
@@ -335,6 +340,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
             seen.notes = attendance.warnings + seen.notes
             seen.absences = attendance.absences
         }
+        seen.notes += comparison.notes
         seen.settings = settings + servers.notes.all
         seen.addDrivers(of: servers, under: trial.plan)
         if let note = Self.note(onWeakReadsIn: trial) { seen.notes.append(note) }

@@ -73,16 +73,12 @@ extension MemberLook {
     }
 
     /// Only a server that runs sends these.
-    private static let serversWords = [
-        "etcdserver: ", "FATAL: ", "HTTP 429", "LOADING ", "BUSY ", "MASTERDOWN ", "ERR ",
-    ]
-
     /// Takes a member's answer, or notes why there is none.
     mutating func take<Value>(_ outcome: Result<Value, Failure>) -> Value? {
         guard case .failure(let failure) = outcome else { return try? outcome.get() }
         let reason = String(failure.text.prefix(200))
         state = failure.isRefusal ? .hidden(reason: reason) : .down(reason: reason)
-        isRefusing = !failure.isRefusal && Self.serversWords.contains(where: reason.contains)
+        isRefusing = !failure.isRefusal && failure.hasServersWords
         return nil
     }
 }

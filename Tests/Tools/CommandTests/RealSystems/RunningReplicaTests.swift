@@ -4,10 +4,11 @@ import Tier
 
 @Suite("Replicas that get no load in a drill", .slow, .takingTurns, .serialized, .timeLimit(.minutes(20)))
 struct RunningReplicaTests {
+    private static let flags = "--rate 300 --key-count 4 --warm-up 0s --duration 2s --drill-evidence exit-code"
+
     /// Runs a drill of one command, and expects a pass only if that leaves the replica alone.
     private func drill(_ subject: String, command: String, harming port: UInt16?) async throws {
-        let flags = "--rate 300 --key-count 4 --warm-up 0s --duration 2s --drill-evidence exit-code"
-        let run = try await RealRun("\(subject) \(flags) --fault '1s run: \(port == nil ? "true" : command)'")
+        let run = try await RealRun("\(subject) \(Self.flags) --fault '1s run: \(port == nil ? "true" : command)'")
         let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
         guard let port else { return #expect(verdict.isCorrect, "\(run.result.testDescription)") }
         #expect(verdict.reason?.contains(":\(port) had different data") == true, "\(run.result.testDescription)")
@@ -37,9 +38,29 @@ struct RunningReplicaTests {
     }
 
     @Test(
-        "so must one in a Redis Cluster that isn't listed", .needs("redis-server"), .enabled(if: Tier.isAll),
-        arguments: [true, false])
-    func cluster(isFlushed: Bool) async throws {
+        "it must still answer reads", .needs("redis-server"), .enabled(if: Tier.isAll),
+        arguments: [
+            ("config set requirepass new", "client kill type normal", "password"),
+            ("config set replica-serve-stale-data no", "replicaof 127.0.0.1 1", "MASTERDOWN"),
+        ])
+    func refusal(setting: String, command: String, cause: String) async throws {
+        try await OwnServers.with { own in
+            let primary = try await own.redis("--repl-diskless-sync-delay 0")
+            let replica = try await own.redis("--replicaof 127.0.0.1 \(primary)")
+            try await awaitLink(of: replica, in: own)
+            let drill = "(echo \(setting); echo \(command)) | redis-cli -p \(replica)"
+            let run = try await RealRun(
+                "redis --connect 127.0.0.1:\(primary),127.0.0.1:\(replica) \(Self.flags) --fault '1s run: \(drill)'")
+            let reason = try #require(run.records.first?.verdict.reason, "\(run.result.testDescription)")
+            #expect(reason.contains(":\(replica) showed no data") && reason.contains(cause), "\(reason)")
+        }
+    }
+
+    @Test(
+        "a replica in a Redis Cluster is compared, even if it isn't listed", .needs("redis-server"),
+        .enabled(if: Tier.isAll),
+        arguments: [("flushall", "had different data"), ("cluster reset hard", "has no slots"), ("ping", "")])
+    func cluster(command: String, cause: String) async throws {
         try await OwnServers.with { own in
             var ports: [UInt16] = []
             for number in 0..<6 {
@@ -54,13 +75,11 @@ struct RunningReplicaTests {
                 try await own.shell("until redis-cli -p \(port) cluster info | grep -q state:ok; do sleep 0.1; done")
             }
             for replica in ports[3...] { try await awaitLink(of: replica, in: own) }
-            let flush = ports[3...].map { "redis-cli -p \($0) flushall" }.joined(separator: "; ")
-            let run = try await RealRun(
-                "--connect redis://\(addresses[0]) --rate 300 --key-count 4 --warm-up 0s --duration 2s "
-                    + "--drill-evidence exit-code --fault '1s run: \(isFlushed ? flush : "true")'")
+            let drill = ports[3...].map { "redis-cli -p \($0) \(command)" }.joined(separator: "; ")
+            let run = try await RealRun("--connect redis://\(addresses[0]) \(Self.flags) --fault '1s run: \(drill)'")
             let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
-            let isCaught = verdict.reason?.contains("had different data") == true
-            #expect(isFlushed ? isCaught : verdict.isCorrect, "\(run.result.testDescription)")
+            let isCaught = verdict.reason?.contains(cause) == true
+            #expect(cause.isEmpty ? verdict.isCorrect : isCaught, "\(run.result.testDescription)")
         }
     }
 
@@ -75,6 +94,21 @@ struct RunningReplicaTests {
                 "--connect postgresql://ann@127.0.0.1:\(primary.port),127.0.0.1:\(standby.port)/postgres",
                 command: "\(standby.psql()) -c \"SELECT pg_wal_replay_pause()\"",
                 harming: isStopped ? standby.port : nil)
+        }
+    }
+
+    @Test(
+        "a standby's own settings are no difference", .needs("postgresql"), .enabled(if: Tier.isAll),
+        arguments: ["bytea_output=escape", "recovery_min_apply_delay=1h"])
+    func settings(setting: String) async throws {
+        try await OwnServers.with { own in
+            let primary = try await OwnPostgreSQL(own)
+            let standby = try await OwnPostgreSQL(own, settings: [setting], following: primary)
+            let address = "postgresql://ann@127.0.0.1:\(primary.port),127.0.0.1:\(standby.port)/postgres"
+            let run = try await RealRun("--connect \(address) \(Self.flags) --fault '1s run: true'")
+            let isNamed = run.result.testDescription.contains("recovery_min_apply_delay")
+            #expect(run.records.first?.verdict.isCorrect == true, "\(run.result.testDescription)")
+            #expect(isNamed == setting.hasPrefix("recovery"), "\(run.result.testDescription)")
         }
     }
 }

@@ -1,0 +1,104 @@
+import LoadGeneration
+import LoopbackRuntime
+import Measurement
+import ProtocolKit
+import Records
+import UserText
+
+/// What a server that is up shows of the load's data.
+struct DataDigest {
+    let server: Endpoint
+    /// Servers with the same shard should have the same data.
+    var shard = ""
+    var text = ""
+    /// Why it shows none.
+    var refusal: String?
+
+    /// Whether the server says that it isn't up to date. Other refusals may be its normal state.
+    var lacksData: Bool { ["LOADING ", "MASTERDOWN "].contains { refusal?.contains($0) == true } }
+}
+
+extension DataDigest {
+    /// Nil if the server is down.
+    init?(server: Endpoint, failure: Failure) {
+        guard failure.isRefusal || failure.hasServersWords else { return nil }
+        self.init(server: server, refusal: failure.text)
+    }
+}
+
+/// Compares the load's data on servers. A replica may have lost a part of it, and still follow.
+struct ReplicaComparison: Sendable {
+    /// Replicas may still have to connect after a fault, and Sentinel is slow to depose a primary.
+    private static let patienceAfterFaults = UInt64.seconds(60)
+
+    /// The servers that had nothing against a read before the load.
+    private var readable: Set<SocketAddress> = []
+    /// Warnings that name the others.
+    private(set) var notes: [String] = []
+
+    init() {}
+
+    /// A user's command may leave a replica up and useless. So this notes before the load which ones can be read.
+    init(before plan: PlannedTrial, of servers: (any ReplicatedServers)?, _ control: Control) {
+        guard let servers, plan.hasCommands else { return }
+        for digest in servers.digests(control) {
+            guard let refusal = digest.refusal, !digest.lacksData else {
+                readable.insert(digest.server.address)
+                continue
+            }
+            let name = Self.name(of: digest.server, among: servers, under: plan)
+            notes.append("the data of \(name) can't be compared with that of the others: \(Self.shown(refusal))")
+        }
+    }
+
+    /// Says which servers still have different data after a time; nil as soon as none do.
+    ///
+    /// A late write may make them differ briefly.
+    func awaitEqualData(
+        on servers: any ReplicatedServers, within limit: UInt64, naming name: (Endpoint) -> String, _ control: Control
+    ) -> String? {
+        let patience = Patience(nanoseconds: limit, isCancelled: control.isCancelled)
+        while true {
+            let isLast = patience.isOver
+            let start = MonotonicClock.now()
+            guard let difference = difference(among: servers.digests(control), naming: name) else { return nil }
+            if isLast { return "\(Quantity.describe(nanoseconds: limit)) after the load, \(difference)" }
+            // Others may use the servers, so the reads take at most a fifth of the time.
+            let rest = max(.milliseconds(200), 4 * (MonotonicClock.now() - start))
+            let pause = Patience(nanoseconds: rest) { patience.isOver }
+            while !pause.isOver { Pause.milliseconds(20) }
+        }
+    }
+
+    /// The same after a plan's faults, if it has any.
+    func awaitEqualData(on servers: (any ReplicatedServers)?, under plan: PlannedTrial, _ control: Control) -> String? {
+        guard let servers, !plan.faults.isEmpty, !control.isCancelled() else { return nil }
+        let name = { Self.name(of: $0, among: servers, under: plan) }
+        let difference = awaitEqualData(on: servers, within: Self.patienceAfterFaults, naming: name, control)
+        return control.isCancelled() ? nil : difference
+    }
+
+    private func difference(among digests: [DataDigest], naming name: (Endpoint) -> String) -> String? {
+        for digest in digests where digest.lacksData || readable.contains(digest.server.address) {
+            guard let refusal = digest.refusal else { continue }
+            return "\(name(digest.server)) showed no data: \(Self.shown(refusal))"
+        }
+        for (_, copies) in digests.filter({ $0.refusal == nil }).orderedGroups(by: \.shard) {
+            guard let other = copies.first(where: { $0.text != copies[0].text }) else { continue }
+            return "\(name(copies[0].server)) and \(name(other.server)) had different data"
+        }
+        return nil
+    }
+
+    private static func name(of server: Endpoint, among servers: any ReplicatedServers, under plan: PlannedTrial)
+        -> String
+    {
+        let member = servers.endpoints.firstIndex { $0.address == server.address }
+        guard plan.subject.startsNodes, let member else { return "\(server.host):\(server.address.port)" }
+        return "node \(member)"
+    }
+
+    private static func shown(_ refusal: String) -> String {
+        Printable.line(String(KnownSecrets.masked(refusal).prefix(200)))
+    }
+}
