@@ -1,4 +1,5 @@
 import ProtocolKit
+import Records
 
 /// A lock that one user takes before a fault, and that a rival asks for afterwards. The judge sees both.
 ///
@@ -29,6 +30,7 @@ final class StakedLock {
     private static let holdNanoseconds = UInt64.milliseconds(1)
     /// What is left of a lease when a holder that waits for its end releases it.
     private static let lastMomentNanoseconds = UInt64.milliseconds(20)
+    private static let leastMargin = UInt64.milliseconds(1_500)
     /// The holder and the late rival of each slot have the numbers below.
     private static let firstEarlyUser = 2 * StakedLocks.mostAtOnce
     /// The number of users that all staked locks may have on one client.
@@ -79,6 +81,15 @@ final class StakedLock {
         self.requests = requests
         began = now
         marginNanoseconds = lease - lease / 5 * 3
+    }
+
+    convenience init(slot: Int, in plan: PlannedTrial, _ requests: Requests, at now: UInt64) {
+        self.init(
+            slot: slot, lease: plan.workload.leaseNanoseconds, timeout: plan.timeoutNanoseconds, requests, at: now)
+        retryNanoseconds = max(retryNanoseconds, plan.pauseOfRivalsNanoseconds ?? 0)
+        guard plan.testsWholeLease else { return }
+        marginNanoseconds = min(marginNanoseconds, Self.leastMargin)
+        isTestedToEnd = true
     }
 
     var isWanted: Bool { state == .wanted }

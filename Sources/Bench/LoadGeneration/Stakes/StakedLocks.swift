@@ -5,17 +5,14 @@ import Records
 /// Keeps a ``StakedLock`` held across each fault.
 final class StakedLocks: Stakes {
     /// A new lock is taken at most four times in a lease, and its last requests may outlast that lease.
-    static let mostAtOnce = 8 + mostEarly + mostOverlapping
+    private static let ownSlots = 8 + mostEarly + mostOverlapping
+    static let mostAtOnce = ownSlots + LockTrail.most
     private static let mostOverlapping = 15
     private static let mostEarly = 4
     /// How long the first fault, and each later one, waits for a grant. Servers may be down after the first.
     private static let wait = (first: UInt64.seconds(2), later: UInt64.milliseconds(250))
     /// How long after the load the servers may take to grant a lock. A node that rejoins may cause an election.
     private static let settlingNanoseconds = UInt64.seconds(7)
-    private static let leastMargin = UInt64.milliseconds(1_500)
-    /// The locks from outages that are held at once, and the time between two.
-    private static let mostOfOutages = 6
-    private static let outageGaps = UInt64.milliseconds(100)...UInt64.milliseconds(500)
     private static let lookNanoseconds = UInt64.milliseconds(5)
     private static let leastRenewalNanoseconds = UInt64.milliseconds(50)
 
@@ -48,9 +45,7 @@ final class StakedLocks: Stakes {
     private var latestFault: Int?
     private var isRenewing = false
     private var hasRenewalLapsed = false
-    /// Those that were taken during faults. Only the latest fault gets further ones.
-    private var ofOutages: [StakedLock] = []
-    private var latestOutage = 0
+    private let trail: LockTrail
     private var hasAged = false
     private var isLeaseTooLong = false
 
@@ -59,6 +54,7 @@ final class StakedLocks: Stakes {
         self.rivals = rivals
         self.witnesses = witnesses
         self.requests = requests
+        trail = LockTrail(plan, requests, firstSlot: Self.ownSlots, rivals: rivals, witnesses: witnesses)
     }
 
     /// Clients that together reach every node, on each side of every cut. Neighbouring clients use neighbouring nodes.
@@ -111,7 +107,7 @@ final class StakedLocks: Stakes {
         lock.take(at: now, until: deadline)
     }
 
-    func placeAtStart(at now: UInt64) {}
+    func placeAtStart(at now: UInt64) { trail.leadUp(at: now) }
 
     /// Holds two locks in turn, so that one is an eighth to a quarter of a lease old.
     func placeEarly(at now: UInt64) {
@@ -203,7 +199,7 @@ final class StakedLocks: Stakes {
     }
 
     func noteStrike(_ fault: Fault?, at now: UInt64) {
-        if fault?.isEnding == true { latestOutage += 1 }
+        if let stage = OutageStage(after: fault) { trail.follow(stage, at: now) }
         // Only a fault that threatens no lock comes unannounced, as one does that ends another.
         guard let fault = comingFault.take() else { return }
         // The further losses of power have the numbers beyond the plan.
@@ -213,36 +209,7 @@ final class StakedLocks: Stakes {
         all.last(where: \.isHeld)?.addRivals(rivals)
         if !rivals.isEmpty, let named = planned?.separatedClients, !named.isEmpty {
             placeDuringCut(by: rivals.first { !named.contains($0) } ?? 0, at: now)
-        } else if !witnesses.isEmpty {
-            latestOutage += 1
-            stakeOutage(latestOutage, since: now, at: now)
         }
-    }
-
-    /// A node has to learn of the grants that it has missed. So recent ones are held when it comes back.
-    ///
-    /// A command has no known end, so its locks go on until the load ends.
-    private func stakeOutage(_ number: Int, since start: UInt64, at time: UInt64) {
-        let gap = min(max(Self.outageGaps.lowerBound, (time - start) / 2), Self.outageGaps.upperBound)
-        requests.setAlarm(time + gap) { [self] now in
-            guard number == latestOutage, !hasAged else { return }
-            takeInOutage(at: now)
-            // Further grants would disturb the next loss of power.
-            if !plan.losesPower { stakeOutage(number, since: start, at: now) }
-        }
-    }
-
-    private func takeInOutage(at now: UInt64) {
-        ofOutages.removeAll(where: \.isIdle)
-        let held = ofOutages.filter(\.isHeld)
-        if held.count >= Self.mostOfOutages { held[0].withdraw {} }
-        guard ofOutages.count < 2 * Self.mostOfOutages, let lock = newLock(at: now) else { return }
-        takings += 1
-        lock.client = takings
-        lock.firstRivals = rivals
-        lock.retryNanoseconds = max(lock.retryNanoseconds, Self.outageGaps.lowerBound)
-        ofOutages.append(lock)
-        lock.take(at: now, until: now + plan.pace.timeout(Self.wait.first))
     }
 
     func noteRestart() { all.last(where: \.isHeld)?.addRivals(rivalsOfRestart) }
@@ -288,25 +255,20 @@ final class StakedLocks: Stakes {
     /// Nil if no slot is free.
     private func newLock(at now: UInt64) -> StakedLock? {
         guard let slot = freeSlot else { return nil }
-        let lease = plan.workload.leaseNanoseconds
-        let lock = StakedLock(slot: slot, lease: lease, timeout: plan.timeoutNanoseconds, requests, at: now)
-        lock.retryNanoseconds = max(lock.retryNanoseconds, plan.pauseOfRivalsNanoseconds ?? 0)
-        if rivals.isEmpty { lock.lastRivals = witnesses }
-        if plan.testsWholeLease {
-            lock.marginNanoseconds = min(lock.marginNanoseconds, Self.leastMargin)
-            lock.isTestedToEnd = true
-        }
+        let lock = StakedLock(slot: slot, in: plan, requests, at: now)
+        lock.lastRivals = witnesses
         return lock
     }
 
     private var freeSlot: Int? {
-        let taken = (all + early + ofOutages).filter { !$0.isIdle }.map(\.slot)
-        return (0..<Self.mostAtOnce).first { !taken.contains($0) }
+        let taken = (all + early).filter { !$0.isIdle }.map(\.slot)
+        return (0..<Self.ownSlots).first { !taken.contains($0) }
     }
 
     func settle(at now: UInt64, then done: @escaping () -> Void) {
         let due = hasAged ? now : timeOfAge(at: now)
         hasAged = true
+        trail.stop()
         if due > now + PlannedTrial.longestLeaseWait { isLeaseTooLong = true }
         guard due > now, !isLeaseTooLong else { return challengeAll(at: now, then: done) }
         requests.setAlarm(due) { [self] in challengeAll(at: $0, then: done) }
@@ -319,12 +281,13 @@ final class StakedLocks: Stakes {
 
     private func challengeAll(at now: UInt64, then done: @escaping () -> Void) {
         let end = now + plan.pace.timeout(Self.settlingNanoseconds)
-        for lock in all + early + ofOutages { lock.settle(at: now, until: end) }
+        for lock in all + early { lock.settle(at: now, until: end) }
+        trail.settle(at: now, until: end)
         wait(at: now, until: end + plan.drainNanoseconds, then: done)
     }
 
     private func wait(at now: UInt64, until end: UInt64, then done: @escaping () -> Void) {
-        guard now < end, !(all + early + ofOutages).allSatisfy(\.isOver) else { return done() }
+        guard now < end, !(all + early + trail.locks).allSatisfy(\.isOver) else { return done() }
         requests.setAlarm(now + Self.lookNanoseconds) { [self] in wait(at: $0, until: end, then: done) }
     }
 

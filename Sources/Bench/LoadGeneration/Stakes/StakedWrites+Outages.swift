@@ -9,7 +9,28 @@ struct OutageStakes<Operation> {
     /// Only the latest fault's writes go on.
     var latest = 0
     var client = 0
+    /// The clients whose latest write is still under way.
+    var busyClients: Set<Int> = []
+    var ticks = 0
     var hasLeadUp = false
+}
+
+/// What a strike means for a node that has to keep up with the others.
+enum OutageStage {
+    case absence, recovery
+    /// A user's command may begin or end an absence, at any time.
+    case command
+
+    /// Nil if the fault neither takes a node away nor brings one back.
+    init?(after fault: Fault?) {
+        switch fault {
+        case nil: self = .command
+        case let kill? where kill.killedNode != nil: self = .absence
+        case .pause?, .partition?, .oneWay?: self = .absence
+        case .restart?, .resume?, .heal?: self = .recovery
+        default: return nil
+        }
+    }
 }
 
 // A node has to catch up with the writes during a fault. The load would overwrite them as soon as the node is back.
@@ -48,35 +69,54 @@ extension StakedWrites {
 
     /// - Parameter fault: nil for a user's command, which may take effect at any time.
     func stakeOutage(by fault: Fault?, at now: UInt64) {
-        guard stakesOutages else { return }
-        switch fault {
-        case let kill? where kill.killedNode != nil: break
-        case nil, .pause?, .partition?, .oneWay?: break
-        case let other?:
-            if other.isEnding { outage.latest += 1 }
-            return
-        }
+        guard stakesOutages, let stage = OutageStage(after: fault) else { return }
         outage.latest += 1
-        writeInOutage(outage.latest, since: now, isCommand: fault == nil)
+        // Those writes would disturb the next loss of power.
+        if stage == .recovery, plan.losesPower { return }
+        writeInOutage(outage.latest, stage, since: now)
     }
 
-    /// Writes new keys until the fault ends, ever more rarely.
-    private func writeInOutage(_ number: Int, since start: UInt64, isCommand: Bool) {
+    /// A bank can keep only a few stakes, so they are better spent early.
+    private var pace: StakePace {
+        let isScarce = plan.workload.quietAccounts != nil
+        return StakePace(gaps: .milliseconds(plan.losesPower ? 100 : 20)...(isScarce ? .max : .milliseconds(100)))
+    }
+
+    /// Writes new keys until the next fault starts or ends.
+    private func writeInOutage(_ number: Int, _ stage: OutageStage, since start: UInt64) {
         let now = MonotonicClock.now()
-        setAlarm(now + max(.milliseconds(100), (now - start) / 3)) { [self] _ in
-            guard outage.latest == number, !isSettled, let stake = series(for: .tick).first else { return }
-            writeInOutage(number, since: start, isCommand: isCommand)
-            outage.client += 1
-            write([stake], by: outage.client) { [self, client = outage.client] isAnswered in
+        let elapsed = now - min(now, start)
+        guard stage != .recovery || elapsed < StakePace.recoveryNanoseconds else { return }
+        setAlarm(now + pace.gap(after: elapsed)) { [self] _ in
+            guard outage.latest == number, !isSettled else { return }
+            writeInOutage(number, stage, since: start)
+            guard let client = nextIdleClient(), let stake = series(for: .tick).first else { return }
+            outage.busyClients.insert(client)
+            write([stake], by: client) { [self] isAnswered in
+                outage.busyClients.remove(client)
                 guard isAnswered, outage.latest == number else { return }
                 // Further ones would disturb the next loss of power.
                 if plan.losesPower { outage.latest += 1 }
-                // A command may not have struck yet, so its changes come one by one.
-                let due = outage.changes.prefix(isCommand ? 1 : .max)
-                outage.changes.removeFirst(due.count)
-                for change in due { write([change], by: client) { _ in } }
-                if isCommand, outage.changes.isEmpty { prepareOutage() }
+                makeChanges(in: stage, by: client)
             }
         }
+    }
+
+    private func nextIdleClient() -> Int? {
+        let count = max(1, plan.clients / plan.generators)
+        let turns = (1...count).lazy.map { [last = outage.client] in (last + $0) % count }
+        guard let client = turns.first(where: { !outage.busyClients.contains($0) }) else { return nil }
+        outage.client = client
+        return client
+    }
+
+    /// A command may not have struck yet, so its changes come one by one, with every third write.
+    private func makeChanges(in stage: OutageStage, by client: Int) {
+        outage.ticks += 1
+        guard stage != .command || outage.ticks % 3 == 0 else { return }
+        let due = outage.changes.prefix(stage == .command ? 1 : .max)
+        outage.changes.removeFirst(due.count)
+        for change in due { write([change], by: client) { _ in } }
+        if stage == .command, outage.changes.isEmpty { prepareOutage() }
     }
 }

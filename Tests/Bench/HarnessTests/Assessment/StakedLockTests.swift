@@ -151,6 +151,34 @@ struct StakedLockTests {
         #expect((server.overlaps > 0) == misses && heldAcross == [3])
     }
 
+    @Test(
+        "a node that lacks old grants, or those of a moment in its absence or after it, is found",
+        arguments: [(0, 0), (0, 4_000), (5_010, 5_100), (5_500, 5_650), (6_010, 6_100), (7_500, 7_750)]
+            as [(UInt64, UInt64)])
+    func trail(from: UInt64, to: UInt64) throws {
+        let server = Server()
+        var plan = try RecordExamples.plan()
+        plan.warmUpNanoseconds = 0
+        plan.workload.keyPrefix = "own:"
+        plan.faults = try ["5s kill 2", "6s restart 2"].map(TimedFault.init(parsing:))
+        let stakes = StakedLocks(plan, server.requests, witnesses: [0, 1, 2])
+        var known: Set<UInt16> = []
+        var lost: Set<UInt16> = []
+        stakes.placeAtStart(at: 0)
+        for moment in stride(from: UInt64(0), through: 8_000, by: 10) {
+            server.run(until: .milliseconds(moment))
+            if moment == from { known = server.locked }
+            if moment == to { lost = server.locked.subtracting(known) }
+            for fault in plan.faults where fault.afterNanoseconds == server.now {
+                stakes.noteStrike(fault.form, at: server.now)
+            }
+            if moment >= 6_000 { server.missed = lost }
+        }
+        stakes.settle(at: server.now) {}
+        server.run(until: .seconds(16))
+        #expect((server.overlaps > 0) == (from < to) && server.holds.isEmpty)
+    }
+
     @Test("each side of a cut has a rival for each node that its clients begin with")
     func sides() throws {
         var plan = try RecordExamples.plan()

@@ -25,7 +25,7 @@ struct ReplicaLossTests {
 
     @Test(
         "a bank keeps some accounts quiet for that", .enabled(if: Tier.isAll),
-        arguments: ["all", "recent", "missed", "sound"], ["", " --keys uniform --key-count 4"])
+        arguments: ["all", "recent", "missed", "head", "gap", "sound"], ["", " --keys uniform --key-count 4"])
     func bank(way: String, flags: String) async throws {
         let text = """
             service: bank
@@ -62,7 +62,9 @@ struct ReplicaLossTests {
         #expect(way == "sound" ? verdict.isCorrect : verdict.isViolated, "\(run.result.testDescription)")
     }
 
-    @Test("a store must catch up with what it has missed", arguments: Tier.sample(1, of: ["missed", "deaf", "sound"]))
+    @Test(
+        "a store must catch up with what it has missed",
+        arguments: Tier.sample(1, of: ["missed", "deaf", "gap", "sound"]))
     func missedWrites(way: String) async throws {
         let text = OwnSystem.smallStore("shared_log.py", way: way, nodes: 3)
         let run = try await OwnSystem.run(text, Self.crash + " --key-count 1")
@@ -70,7 +72,7 @@ struct ReplicaLossTests {
         #expect(way == "sound" ? verdict.isCorrect : verdict.isViolated, "\(run.result.testDescription)")
     }
 
-    @Test("and so must a lock service", .enabled(if: Tier.isAll), arguments: ["missed", "sound"])
+    @Test("and so must a lock service", .enabled(if: Tier.isAll), arguments: ["old", "missed", "gap", "sound"])
     func missedGrants(way: String) async throws {
         let text = """
             service: lock

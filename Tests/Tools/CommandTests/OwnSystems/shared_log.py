@@ -6,8 +6,11 @@ $WAY says what a restarted node lacks of the rows that it had applied:
 - all: all of them.
 - recent: those of its last second.
 - one: the last row of a key that the load has, beyond its first 1,000.
+- old: those before its last second.
 - missed: nothing, but it skips the rows from its absence.
 - deaf: the same, but only those that change a key.
+- head: the same, but only those of the first 80 ms.
+- gap: nothing, but it skips the rows of the 300 ms that it takes to start.
 """
 
 import fcntl
@@ -31,14 +34,20 @@ if way == "all":
     rows = []
 if way == "recent":
     rows = [row for row in rows if row[0] < rows[-1][0] - 1]
+if way == "old":
+    rows = [row for row in rows if row[0] >= rows[-1][0] - 1]
 data = {key: value for _, key, value in rows}
 if way == "one" and rows:
     del data[[key for key in data if re.search(r"k[1-9]\d{3,5}$", key)][-1]]
-if way in ("missed", "deaf") and rows:
+if way in ("missed", "deaf", "head", "gap") and rows:
+    started = time.time()
+    time.sleep(0.3 if way == "gap" else 0)
     fcntl.flock(log, fcntl.LOCK_EX)
-    for _, key, value in [json.loads(line) for line in iter(log.readline, "") if line.endswith("\n")]:
+    for moment, key, value in [json.loads(line) for line in iter(log.readline, "") if line.endswith("\n")]:
         if way == "deaf":
             data.setdefault(key, value)
+        if (way == "head" and moment > rows[-1][0] + 0.08) or (way == "gap" and moment < started):
+            data[key] = value
     fcntl.flock(log, fcntl.LOCK_UN)
 position = log.tell()
 marks = applied.open("ab", buffering=0)
