@@ -16,9 +16,12 @@ struct BankSourceTests {
             if case .transfer(_, let from, let to, _, _) = operation { [from, to].sorted() } else { [] }
         }
         #expect((0..<2_000).flatMap { _ in accounts(source.next()) }.max() == 31)
-        let stakes = (0..<100).flatMap { BankSource.stakedWrites($0, options: options, with: []) }
-        let latest = Dictionary(stakes.enumerated().map { (accounts($1.write), $0) }) { $1 }
-        #expect(latest.keys.joined().sorted() == Array(32..<62))
+        var latest: [UInt32: Int] = [:]
+        for number in 0..<100 {
+            let stakes = BankSource.stakedWrites(number, options: options, with: [])
+            for account in stakes.flatMap({ accounts($0.write) }) { latest[account] = number }
+        }
+        #expect(latest.keys.sorted() == Array(32..<63) && Set(latest.values).isSuperset(of: 0..<6))
         #expect(Set(latest.values.map { $0 / 25 }) == [0, 1, 2, 3])
     }
 

@@ -155,8 +155,8 @@ extension MatrixExpansion {
         let hasAccountForEachUser = distributions.contains { if case .conflict = $0 { true } else { false } }
         let leastBusy = hasAccountForEachUser ? trial.clients * trial.inFlight + 1 : 0
         // Further accounts of a running bank may be in use.
-        let quiet = min(count / 2, 64, count - leastBusy)
-        if quiet >= 16 {
+        let quiet = min(count / 2, 256, count - leastBusy)
+        if quiet >= 32 {
             trial.workload.quietAccounts = count - quiet..<count
         } else if trial.connect.count > 1 {
             trial.workload.quietAccounts = count..<count

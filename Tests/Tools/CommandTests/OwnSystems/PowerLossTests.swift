@@ -257,9 +257,9 @@ struct PowerLossTests {
         "a user's bank with several nodes keeps some accounts quiet under faults",
         arguments: [
             ("--nodes 3", "64,128"), ("--nodes 3 --key-count 2", "2,66"), ("--nodes 3 --keys zipf:0.9", "1000,1064"),
-            ("--nodes 1", nil), (Self.drill, "32,64"), (Self.drill + " --key-count 32", "16,32"),
-            (Self.drill + " --key-count 3", "3,3"),
-            (Self.drill + " --keys conflict:10 --key-count 64 --clients 40", "41,64"),
+            ("--nodes 1", nil), (Self.drill, "32,64"), (Self.drill + " --key-count 1000", "744,1000"),
+            (Self.drill + " --key-count 32", "32,32"),
+            (Self.drill + " --keys conflict:10 --key-count 100 --clients 60", "61,100"),
         ] as [(String, String?)])
     func quietAccounts(flags: String, range: String?) async throws {
         try await TemporaryFolder.with { folder in
