@@ -9,6 +9,11 @@ struct FaultTextTests {
         #expect(try Fault(parsing: "\(fault)") == fault)
     }
 
+    @Test("a clock's offset may have a plus sign")
+    func plusSign() throws {
+        #expect(try Fault(parsing: "clock jump 0 +10s") == Fault(parsing: "clock jump 0 10s"))
+    }
+
     @Test(
         "the error for a malformed or unknown fault shows a valid form",
         arguments: [

@@ -253,7 +253,7 @@ private struct FaultReader {
     }
 
     func signed(_ word: Substring) throws(FaultTextError) -> Int64 {
-        let magnitude = Int64(try duration(word.first == "-" ? word.dropFirst() : word))
+        let magnitude = Int64(try duration(word.first == "-" || word.first == "+" ? word.dropFirst() : word))
         return word.first == "-" ? -magnitude : magnitude
     }
 }
