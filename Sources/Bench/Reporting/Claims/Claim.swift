@@ -168,8 +168,18 @@ enum Claim {
         let effects = listing(figures + [.laterOutage], of: contest.rows, in: contest).map {
             "after \(event), \(side)\($0)"
         }
-        return contest.sentence(effects ?? "with \(contest.names(of: contest.rows)), \(event)")
-            + " \(verdicts(of: contest.rows))"
+        let sentence = contest.sentence(effects ?? "with \(contest.names(of: contest.rows)), \(event)")
+        let scope = figures.contains { $0.title == Figure.outage.title } ? partialOutages(in: contest) : nil
+        return [sentence, scope, verdicts(of: contest.rows)].compactMap(\.self).joined(separator: " ")
+    }
+
+    private static func partialOutages(in contest: Contest) -> String? {
+        let rows = contest.rows.filter {
+            FirstFault($0.records[0])?.laterOutage == nil && SingleRun(row: $0).isOutagePartial
+        }
+        guard !rows.isEmpty else { return nil }
+        guard contest.rows.count > 1 else { return "That outage hit only some operations." }
+        return "With \(contest.names(of: rows)), that outage hit only some operations."
     }
 
     /// Names the properties that were checked, or counts the verdicts of several rows.

@@ -57,6 +57,12 @@ extension Question {
 
     /// An unfair row, and the cost that differs most.
     private func remarks(on conclusion: Conclusion) -> [String] {
+        // A badly balanced ring may move the fewest keys.
+        if conclusion.figure.title == Figure.keysMoved.title, contest.rows.count > 1 {
+            return [Conclusion(contest: contest, labels: conclusion.labels, figure: .fullest).sentence].filter {
+                $0 != conclusion.sentence
+            }
+        }
         guard plan.faults.isEmpty, contest.hasSeveralSystems else { return [] }
         let isAsked = conclusion.figure.title == Figure.fairness.title
         let isSpeed = conclusion.figure.title == contest.speed.title || conclusion.figure.quantile != nil

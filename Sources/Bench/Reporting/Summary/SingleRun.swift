@@ -91,6 +91,9 @@ struct SingleRun {
 
     private var partialOutage: OutageRecord? { FirstFault(record)?.outage == nil ? nil : record.partialOutage }
 
+    /// Whether other operations were served during the longest outage.
+    var isOutagePartial: Bool { partialOutage != nil && outageAtWindowEnd == nil }
+
     /// The outage of all operations, if ``partialOutage`` is only longer because it was followed beyond the window.
     private var outageAtWindowEnd: OutageRecord? {
         guard let partial = partialOutage, partial.toNanoseconds > record.windowNanoseconds else { return nil }
@@ -138,7 +141,7 @@ struct SingleRun {
         let clauses = figures.compactMap { figure in
             let side = figure.title == Figure.worstOutage.title && Figure.minorityOutage.isShown(for: [row]) ? main : ""
             let scope =
-                figure.title == Figure.worstOutage.title && partialOutage != nil && outageAtWindowEnd == nil
+                figure.title == Figure.worstOutage.title && isOutagePartial
                 ? " for some operations" : ""
             return figure.reading(of: row).map { "\(side)\(figure.noun)\(scope) was \($0.words)" }
         }

@@ -142,6 +142,27 @@ struct SummaryTests {
         #expect(text.contains("The window ended 300 ms into that outage.") && !text.contains("some operations"))
     }
 
+    @Test("the details say too that an outage hit only some operations", arguments: [true, false])
+    func partialOutageInDetails(isPartial: Bool) throws {
+        var record = try TrialRecord.made("mine", subject: .external).struck(
+            "kill 0", as: "kill 0", role: nil, outage: 1_000_000)
+        let partial = isPartial ? [OutageRecord(500_000_000..<900_000_000, hasFailures: true)] : []
+        record.disruptions = DisruptionRecord(outages: [], partialOutages: partial, leaders: [], inDoubt: 0)
+        let contest = Contest(rows: [try #require(RunSummary([record].results).single).row])
+        #expect(Claim.fault(contest).sentence?.contains("only some operations") == isPartial)
+    }
+
+    @Test("rings that are compared by their moved keys are compared by their balance too")
+    func balanceOfRings() {
+        let records = [("few", 0.077, 1.6), ("many", 0.095, 1.1)].map { name, moved, fullest in
+            TrialRecord.made(
+                name, family: .placement, subject: .function, mix: "lookup",
+                extras: ["keys_moved_fraction": moved, "balance_max_over_mean": fullest]
+            ) { $0.givenAnswer = "keys_moved_fraction" }
+        }
+        #expect(records.boards[0].remarks.contains { $0.contains("times as high with few") })
+    }
+
     @Test("a scenario's question is the title, and its answer the first figure")
     func question() {
         let records = ["raft", "zab"].map { name in
