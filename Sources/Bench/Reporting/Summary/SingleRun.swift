@@ -94,6 +94,14 @@ struct SingleRun {
     /// Whether other operations were served during the longest outage.
     var isOutagePartial: Bool { partialOutage != nil && outageAtWindowEnd == nil }
 
+    /// A request that waited through a fault may have been sent just before it.
+    private var isOutageOlderThanFaults: Bool {
+        guard let partial = partialOutage, let first = record.faults.compactMap(\.happenedAfterNanoseconds).min() else {
+            return false
+        }
+        return partial.fromNanoseconds + .milliseconds(500) < first
+    }
+
     /// The outage of all operations, if ``partialOutage`` is only longer because it was followed beyond the window.
     private var outageAtWindowEnd: OutageRecord? {
         guard let partial = partialOutage, partial.toNanoseconds > record.windowNanoseconds else { return nil }
@@ -118,7 +126,8 @@ struct SingleRun {
             // Under repeated faults, it has a sentence of its own.
             guard record.plan.faults.contains(where: { $0.origin == nil }) else { return nil }
             let fate = partial.hasFailures ? "failed or waited" : "got no answer"
-            return "Those operations \(fate) while others succeeded." + silence
+            let cause = isOutageOlderThanFaults ? " That began before any fault." : ""
+            return "Those operations \(fate) while others succeeded." + cause + silence
         }
         guard let kind = outages.max(by: { $0.nanoseconds < $1.nanoseconds })?.kind else {
             return nil

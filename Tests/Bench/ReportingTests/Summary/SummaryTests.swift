@@ -152,6 +152,18 @@ struct SummaryTests {
         #expect(Claim.fault(contest).sentence?.contains("only some operations") == isPartial)
     }
 
+    @Test("an outage from before the fault is called that", arguments: [(0, true), (900, false)] as [(UInt64, Bool)])
+    func olderOutage(milliseconds: UInt64, isOlder: Bool) throws {
+        var record = try TrialRecord.made("mine", subject: .external).struck(
+            "kill 0", as: "kill 0", role: nil, outage: 1_000_000)
+        record.windowNanoseconds = .seconds(5)
+        record.faults = [FaultRecord(fault: "kill 0", afterNanoseconds: .seconds(1))]
+        let partial = OutageRecord(.milliseconds(milliseconds) ..< .seconds(3), hasFailures: true)
+        record.disruptions = DisruptionRecord(outages: [], partialOutages: [partial], leaders: [], inDoubt: 0)
+        let findings = try #require(RunSummary([record].results).single).findings
+        #expect(findings.contains { $0.text.contains("before any fault") } == isOlder)
+    }
+
     @Test("rings that are compared by their moved keys are compared by their balance too")
     func balanceOfRings() {
         let records = [("few", 0.077, 1.6), ("many", 0.095, 1.1)].map { name, moved, fullest in
