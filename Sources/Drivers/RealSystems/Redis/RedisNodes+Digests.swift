@@ -12,8 +12,8 @@ extension RedisNodes {
 
     func digests(_ control: Control) -> [DataDigest] {
         guard topology.value.mode != .independent else { return [] }
-        // Locks expire at any moment, and only running servers have a heartbeat.
-        guard plan.family != .locks || plan.subject.sharesServers else { return [] }
+        // Locks leave no data, and only a command can break a private replica's link for good.
+        guard plan.family != .locks || plan.hasCommands else { return [] }
         let nodes = (nodesWithData(control) + comparedNodes.value).orderedGroups(by: \.endpoint.address).map(
             \.members[0])
         comparedNodes.set(nodes)
@@ -33,7 +33,12 @@ extension RedisNodes {
         }
         if case .failure(let failure) = greeting { return DataDigest(server: node.endpoint, failure: failure) }
         do {
-            return try keys.map { try digest(ofRunning: node, keys: $0, control) } ?? digest(ofPrivate: node, control)
+            let facts = try facts(["INFO", "replication"], of: node, control)
+            var found =
+                try keys.map { try digest(ofRunning: node, facts, keys: $0, control) }
+                ?? digest(ofPrivate: node, facts, control)
+            if Self.isUnlinked(facts) { found.lapse = "had no link to its primary" }
+            return found
         } catch {
             return DataDigest(server: node.endpoint, refusal: ServerLogin.shown("\(error)", login: login))
         }
@@ -50,41 +55,50 @@ extension RedisNodes {
         return holders + listed + named
     }
 
-    /// A search would visit all keys of others.
+    /// A search would visit all keys of others. The heartbeat stands in for a load that leaves no keys.
     private var possibleKeys: [String] {
-        guard plan.family != .locks else { return [heartbeat.text] }
+        guard plan.family != .locks, plan.workload.mix.kinds != ["get"] else { return [heartbeat.text] }
         return KeyValueSource.possibleKeys(options: plan.workload, with: plan.extraWrites ?? [], sample: Self.mostKeys)
     }
 
-    private func digest(ofPrivate node: RedisNode, _ control: Control) throws -> DataDigest {
+    private func digest(ofPrivate node: RedisNode, _ facts: [String: String], _ control: Control) throws -> DataDigest {
         let isCluster = topology.value.mode == .cluster
-        let facts = isCluster ? try facts(["INFO", "replication"], of: node, control) : [:]
-        // A replica has the replication ID of its primary.
-        guard let shard = isCluster ? facts["master_replid"] : "",
+        guard let shard = isCluster ? replicationID(of: node, facts, control) : "",
             case .array(let listed)? = try pipeline([["KEYS", "*"]], to: node, control).first
         else { throw DeploymentError("it doesn't answer INFO or KEYS") }
-        let keys = listed.compactMap(\.text).filter { $0.hasPrefix(ownPrefix) }.sorted()
+        // Locks expire at any moment.
+        let keys = plan.family == .locks ? [] : listed.compactMap(\.text).filter { $0.hasPrefix(ownPrefix) }.sorted()
         let isHolder = holders.contains { ServerPlace($0.endpoint) == ServerPlace(node.endpoint) }
-        if facts["role"] == "master", keys.isEmpty, !isHolder { throw DeploymentError(Self.lackOfSlots) }
+        if isCluster, facts["role"] == "master", keys.isEmpty, !isHolder { throw DeploymentError(Self.lackOfSlots) }
         let values = try digest(of: keys.evenSample(of: Self.mostKeys), at: node, control)
         return DataDigest(server: node.endpoint, shard: shard, text: "\(keys.hashValue) \(values)")
     }
 
-    private func digest(ofRunning node: RedisNode, keys: [String], _ control: Control) throws -> DataDigest {
+    /// A replica gets the replication ID of its primary once they are linked.
+    private func replicationID(of node: RedisNode, _ own: [String: String], _ control: Control) -> String? {
+        let primary = Self.isUnlinked(own) ? primary(of: node, own) : nil
+        let others = primary.flatMap { try? facts(["INFO", "replication"], of: $0, control) }
+        return (others ?? own)["master_replid"]
+    }
+
+    private func digest(
+        ofRunning node: RedisNode, _ facts: [String: String], keys: [String], _ control: Control
+    ) throws -> DataDigest {
         let found = topology.value
-        guard let shard = found.mode == .cluster ? try shard(of: node, control) : 0 else {
-            throw DeploymentError(Self.lackOfSlots)
-        }
+        let address = (primary(of: node, facts) ?? node).endpoint.address
+        guard let shard = found.mode == .cluster ? holders.firstIndex(where: { $0.endpoint.address == address }) : 0
+        else { throw DeploymentError(Self.lackOfSlots) }
         let own = keys.filter { found.map.place(of: Bytes($0)) == shard }
         return DataDigest(server: node.endpoint, shard: "\(shard)", text: try digest(of: own, at: node, control))
     }
 
-    /// The place of a node's primary among the ``holders``; nil if that has no slots.
-    private func shard(of member: RedisNode, _ control: Control) throws -> Int? {
-        let facts = try facts(["INFO", "replication"], of: member, control)
+    private func primary(of replica: RedisNode, _ facts: [String: String]) -> RedisNode? {
         let port = facts["master_port"].flatMap { Int64($0) }
-        let followed = port.flatMap { node(host: facts["master_host"] ?? "", port: $0, namedBy: member.endpoint) }
-        return holders.firstIndex { $0.endpoint.address == (followed ?? member).endpoint.address }
+        return port.flatMap { node(host: facts["master_host"] ?? "", port: $0, namedBy: replica.endpoint) }
+    }
+
+    private static func isUnlinked(_ facts: [String: String]) -> Bool {
+        facts["role"] == "slave" && facts["master_link_status"] == "down"
     }
 
     private func digest(of keys: [String], at node: RedisNode, _ control: Control) throws -> String {

@@ -13,6 +13,8 @@ struct DataDigest {
     var text = ""
     /// Why it shows none.
     var refusal: String?
+    /// How it says that it doesn't follow its primary. Reads and locks leave no data that would show that.
+    var lapse: String?
 
     /// Whether the server says that it isn't up to date. Other refusals may be its normal state.
     var lacksData: Bool { ["LOADING ", "MASTERDOWN "].contains { refusal?.contains($0) == true } }
@@ -33,6 +35,8 @@ struct ReplicaComparison: Sendable {
 
     /// The servers that had nothing against a read before the load.
     private var readable: Set<SocketAddress> = []
+    /// Those of them that were a primary, or followed one.
+    private var current: Set<SocketAddress> = []
     /// Warnings that name the others.
     private(set) var notes: [String] = []
 
@@ -42,12 +46,17 @@ struct ReplicaComparison: Sendable {
     init(before plan: PlannedTrial, of servers: (any ReplicatedServers)?, _ control: Control) {
         guard let servers, plan.hasCommands else { return }
         for digest in servers.digests(control) {
-            guard let refusal = digest.refusal, !digest.lacksData else {
-                readable.insert(digest.server.address)
+            let name = Self.name(of: digest.server, among: servers, under: plan)
+            if let refusal = digest.refusal, !digest.lacksData {
+                notes.append("the data of \(name) can't be compared with that of the others: \(Self.shown(refusal))")
                 continue
             }
-            let name = Self.name(of: digest.server, among: servers, under: plan)
-            notes.append("the data of \(name) can't be compared with that of the others: \(Self.shown(refusal))")
+            readable.insert(digest.server.address)
+            if let lapse = digest.lapse {
+                notes.append("before the load, \(name) \(lapse)")
+            } else {
+                current.insert(digest.server.address)
+            }
         }
     }
 
@@ -84,6 +93,11 @@ struct ReplicaComparison: Sendable {
             return "\(name(digest.server)) showed no data: \(Self.shown(refusal))"
         }
         for (_, copies) in digests.filter({ $0.refusal == nil }).orderedGroups(by: \.shard) {
+            // If none is current, the primary is down, and there is none to follow.
+            let hasPrimary = copies.contains { $0.lapse == nil }
+            for copy in copies where hasPrimary && current.contains(copy.server.address) {
+                if let lapse = copy.lapse { return "\(name(copy.server)) \(lapse)" }
+            }
             guard let other = copies.first(where: { $0.text != copies[0].text }) else { continue }
             return "\(name(copies[0].server)) and \(name(other.server)) had different data"
         }

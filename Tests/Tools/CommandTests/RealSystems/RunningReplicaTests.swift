@@ -6,12 +6,14 @@ import Tier
 struct RunningReplicaTests {
     private static let flags = "--rate 300 --key-count 4 --warm-up 0s --duration 2s --drill-evidence exit-code"
 
-    /// Runs a drill of one command, and expects a pass only if that leaves the replica alone.
-    private func drill(_ subject: String, command: String, harming port: UInt16?) async throws {
-        let run = try await RealRun("\(subject) \(Self.flags) --fault '1s run: \(port == nil ? "true" : command)'")
+    /// Runs a drill of one command, and expects a pass unless that harms the replica at a port.
+    private func drill(
+        _ subject: String, command: String, harming port: UInt16?, sign: String = ""
+    ) async throws {
+        let run = try await RealRun("\(subject) \(Self.flags) --fault '1s run: \(command)'")
         let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
         guard let port else { return #expect(verdict.isCorrect, "\(run.result.testDescription)") }
-        #expect(verdict.reason?.contains(":\(port) had different data") == true, "\(run.result.testDescription)")
+        #expect(verdict.reason?.contains(":\(port) \(sign)") == true, "\(run.result.testDescription)")
     }
 
     private func awaitLink(of replica: UInt16, in own: OwnServers) async throws {
@@ -33,7 +35,9 @@ struct RunningReplicaTests {
             try await awaitLink(of: replica, in: own)
             try await drill(
                 "\(system) --connect 127.0.0.1:\(primary),127.0.0.1:\(replica)",
-                command: "redis-cli -p \(replica) \(command)", harming: command.isEmpty ? nil : replica)
+                command: "redis-cli -p \(replica) \(command.isEmpty ? "ping" : command)",
+                harming: command.isEmpty ? nil : replica,
+                sign: command == "flushall" ? "had different data" : "had no link")
         }
     }
 
@@ -59,8 +63,9 @@ struct RunningReplicaTests {
     @Test(
         "a replica in a Redis Cluster is compared, even if it isn't listed", .needs("redis-server"),
         .enabled(if: Tier.isAll),
-        arguments: [("flushall", "had different data"), ("cluster reset hard", "has no slots"), ("ping", "")])
-    func cluster(command: String, cause: String) async throws {
+        arguments: [("flushall", "had different data"), ("cluster reset hard", "has no slots"), ("ping", "")]
+            .map { ("redis", $0, $1) } + [("redis-server-lock", "config set masterauth wrong", "had no link")])
+    func cluster(system: String, command: String, cause: String) async throws {
         try await OwnServers.with { own in
             var ports: [UInt16] = []
             for number in 0..<6 {
@@ -75,8 +80,11 @@ struct RunningReplicaTests {
                 try await own.shell("until redis-cli -p \(port) cluster info | grep -q state:ok; do sleep 0.1; done")
             }
             for replica in ports[3...] { try await awaitLink(of: replica, in: own) }
-            let drill = ports[3...].map { "redis-cli -p \($0) \(command)" }.joined(separator: "; ")
-            let run = try await RealRun("--connect redis://\(addresses[0]) \(Self.flags) --fault '1s run: \(drill)'")
+            let commands = [command] + (system == "redis" ? [] : ["client kill type master"])
+            let drill = ports[3...].flatMap { port in commands.map { "redis-cli -p \(port) \($0)" } }.joined(
+                separator: "; ")
+            let run = try await RealRun(
+                "\(system) --connect redis://\(addresses[0]) \(Self.flags) --fault '1s run: \(drill)'")
             let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
             let isCaught = verdict.reason?.contains(cause) == true
             #expect(cause.isEmpty ? verdict.isCorrect : isCaught, "\(run.result.testDescription)")
@@ -85,15 +93,29 @@ struct RunningReplicaTests {
 
     @Test(
         "a standby of PostgreSQL must replay the load", .needs("postgresql"), .enabled(if: Tier.isAll),
-        arguments: [true, false])
-    func standby(isStopped: Bool) async throws {
+        arguments: [true, false], ["postgresql", "postgresql-lock", "postgresql --mix get"])
+    func standby(isStopped: Bool, system: String) async throws {
         try await OwnServers.with { own in
             let primary = try await OwnPostgreSQL(own)
             let standby = try await OwnPostgreSQL(own, following: primary)
             try await drill(
-                "--connect postgresql://ann@127.0.0.1:\(primary.port),127.0.0.1:\(standby.port)/postgres",
-                command: "\(standby.psql()) -c \"SELECT pg_wal_replay_pause()\"",
-                harming: isStopped ? standby.port : nil)
+                "\(system) --connect postgresql://ann@127.0.0.1:\(primary.port),127.0.0.1:\(standby.port)/postgres",
+                command: isStopped ? "\(standby.psql()) -c \"SELECT pg_wal_replay_pause()\"" : "true",
+                harming: isStopped ? standby.port : nil,
+                sign: "had paused its replay")
+        }
+    }
+
+    @Test("a standby that is down behind a pooler isn't compared", .needs("pgbouncer"), .enabled(if: Tier.isAll))
+    func pooler() async throws {
+        try await OwnServers.with { own in
+            let primary = try await OwnPostgreSQL(own)
+            let standby = try await OwnPostgreSQL(own, following: primary)
+            let pooler = try await OwnPostgreSQL(pooling: standby, mode: "session", settings: [])
+            let stop = "kill -QUIT $(head -n 1 \(own.folder.path)/\(standby.port)/postmaster.pid)"
+            try await drill(
+                "--connect postgresql://ann@127.0.0.1:\(primary.port),127.0.0.1:\(pooler.port)/postgres",
+                command: stop, harming: nil)
         }
     }
 

@@ -1,0 +1,53 @@
+// What the primary and each standby has of the load's data.
+extension PostgreSQLServers {
+    /// PgBouncer's words for a server that it can't reach.
+    private static let lossesBehindPooler = [
+        "server login has been failing", "pgbouncer cannot connect", "query_wait_timeout", "client_login_timeout",
+        "server conn crashed",
+    ]
+    private static let longDelayQuery = """
+        SELECT 1 FROM pg_settings WHERE name = 'recovery_min_apply_delay' AND setting::int > 30000
+        AND pg_is_in_recovery()
+        """
+    private static let lapseQuery = """
+        SELECT CASE WHEN NOT pg_is_in_recovery() THEN 'none' WHEN pg_is_wal_replay_paused() THEN 'paused'
+        WHEN EXISTS (SELECT 1 FROM pg_stat_wal_receiver) THEN 'none' ELSE 'unlinked' END
+        """
+    private static let lapses = ["paused": "had paused its replay", "unlinked": "streamed from no primary"]
+
+    func digests(_ control: Control) -> [DataDigest] {
+        guard schema != .accounts, endpoints.count > 1 else { return [] }
+        return endpoints.indices.compactMap { digest(on: $0, control) }.filter { digest in
+            !Self.lossesBehindPooler.contains { digest.refusal?.contains($0) == true }
+        }
+    }
+
+    /// Nil if the server is down.
+    private func digest(on server: Int, _ control: Control) -> DataDigest? {
+        let endpoint = endpoints[server]
+        switch outcome(of: Self.longDelayQuery, on: server, control) {
+        case .failure(let failure): return DataDigest(server: endpoint, failure: failure)
+        case .success(.success(let rows)) where !rows.isEmpty:
+            return DataDigest(server: endpoint, refusal: "its recovery_min_apply_delay is above 30 s")
+        case .success: break
+        }
+        var digest = schema == .locks ? DataDigest(server: endpoint) : digestOfTable(on: server, control)
+        let state = try? run(Self.lapseQuery, on: server, control)
+        digest.lapse = state?.first.flatMap { Self.lapses[$0] }
+        return digest
+    }
+
+    private func digestOfTable(on server: Int, _ control: Control) -> DataDigest {
+        let endpoint = endpoints[server]
+        // The text of a row depends on that setting.
+        let query =
+            "SET LOCAL bytea_output = hex; "
+            + "SELECT concat(count(*), ' ', sum(hashtext(stored::text))) FROM \(table(on: server)) AS stored"
+        switch outcome(of: query, on: server, control) {
+        case .success(.success(let texts)): return DataDigest(server: endpoint, text: texts.joined())
+        case .success(.failure(let refusal)):
+            return DataDigest(server: endpoint, refusal: refusal.isMissingTable ? nil : refusal.text)
+        case .failure(let failure): return DataDigest(server: endpoint, refusal: failure.text)
+        }
+    }
+}
