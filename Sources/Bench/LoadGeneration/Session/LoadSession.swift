@@ -135,7 +135,7 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
         lateness.longest = max(lateness.longest, now - start)
         lateness.inWindows += min(turn.windowNanoseconds, now - min(now, load.recorder.windowStart))
         enter(.warmUp, now)
-        stakes?.placeAtStart(at: now)
+        stakes?.placeAtStart(at: now, windowStart: load.recorder.windowStart)
     }
 
     func enter(_ next: LoadPhase, _ now: UInt64) {

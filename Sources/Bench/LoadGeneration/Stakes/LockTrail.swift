@@ -14,6 +14,9 @@ final class LockTrail {
     private static let mostWanted = 4
     private static let pace = StakePace(gaps: .milliseconds(40)...UInt64.milliseconds(200))
 
+    /// The time in which the rivals should have asked for all locks after the load.
+    private static let testingNanoseconds = UInt64.seconds(4)
+
     private let plan: PlannedTrial
     private let requests: StakedLock.Requests
     private let slots: Range<Int>
@@ -21,6 +24,8 @@ final class LockTrail {
     private let witnesses: [Int]
     private(set) var locks: [StakedLock] = []
     private var takings = 0
+    /// The time of the quickest grant. Slow servers get fewer locks, or those would overload them.
+    private var quickest: UInt64?
     private var latestWatched: UInt64 = 0
     /// Only the latest fault's locks go on.
     private var latestSeries = 0
@@ -39,12 +44,12 @@ final class LockTrail {
     }
 
     /// Takes locks of several ages for the first 64 faults. A snapshot may lack the old ones, and a log the new ones.
-    func leadUp(at now: UInt64) {
+    func leadUp(at now: UInt64, windowStart: UInt64) {
         guard plan.workload.keyPrefix != nil, !plan.losesPower, !plan.isQuietRepeat, !hasLeadUp else { return }
         hasLeadUp = true
         let lease = plan.workload.leaseNanoseconds
         let times = plan.faults.filter(\.threatensState).prefix(64).flatMap { fault in
-            let distance = plan.warmUpNanoseconds + fault.afterNanoseconds
+            let distance = windowStart - min(now, windowStart) + fault.afterNanoseconds
             return [lease / 64, lease / 16, lease / 6, lease / 3].map { distance - min($0, distance) }
         }
         for time in Set(times).sorted() { requests.setAlarm(now + time) { [self] in take(at: $0, isWatched: false) } }
@@ -66,7 +71,8 @@ final class LockTrail {
         let elapsed = time - min(time, start)
         guard stage != .recovery || elapsed < StakePace.recoveryNanoseconds else { return }
         // A command has no known end, and a lease may be short.
-        let gap = min(Self.pace.gap(after: elapsed), Self.watchedGaps.upperBound)
+        let wanted = max(Self.pace.gap(after: elapsed), 8 * (quickest ?? 0))
+        let gap = min(wanted, Self.watchedGaps.upperBound)
         requests.setAlarm(time + gap) { [self] now in
             guard series == latestSeries, !isStopped else { return }
             let watchedGap = min(max(Self.watchedGaps.lowerBound, elapsed / 2), Self.watchedGaps.upperBound)
@@ -77,6 +83,7 @@ final class LockTrail {
 
     private func take(at now: UInt64, isWatched: Bool) {
         guard !isStopped else { return }
+        quickest = (locks.map(\.grantNanoseconds) + [quickest]).compactMap(\.self).min()
         locks.removeAll(where: \.isIdle)
         takings += 1
         makeRoom(at: now, forWatched: isWatched)
@@ -99,17 +106,22 @@ final class LockTrail {
         let held = locks.filter(\.isHeld)
         let watched = held.filter { !$0.firstRivals.isEmpty }
         if isWatched, watched.count >= Self.mostWatched { watched[0].withdraw {} }
+        let room = min(
+            Self.most - 2 * Self.mostWanted, max(Self.mostWatched + 2, Int(Self.testingNanoseconds / testGap)))
         // Locks of all ages stay.
-        if held.count >= Self.most - 2 * Self.mostWanted { held[takings * 7 % held.count].challenge(at: now) }
+        if held.count >= room { held[takings * 7 % held.count].challenge(at: now) }
     }
+
+    /// The test of one lock takes about a dozen requests.
+    private var testGap: UInt64 { min(max(.milliseconds(10), 6 * (quickest ?? 0)), .milliseconds(500)) }
 
     /// Takes no more locks.
     func stop() { isStopped = true }
 
     /// Lets the rivals ask for one lock after the other, so that their requests don't queue up.
     func settle(at now: UInt64, until end: UInt64) {
-        for (place, lock) in locks.enumerated() {
-            requests.setAlarm(now + UInt64(place) * .milliseconds(10)) { lock.settle(at: $0, until: end) }
+        for (place, lock) in locks.filter({ !$0.isOver }).enumerated() {
+            requests.setAlarm(now + UInt64(place) * testGap) { lock.settle(at: $0, until: end) }
         }
     }
 }

@@ -56,6 +56,8 @@ final class StakedLock {
     /// The pause before a user asks again.
     var retryNanoseconds = UInt64.milliseconds(20)
     private var leaseEnd: UInt64 = 0
+    /// How long the holder's successful request took.
+    private(set) var grantNanoseconds: UInt64?
     /// Counts up with each attempt, since a fault may have cut a client off.
     var client = 0
     /// The clients that ask for it as soon as it is held.
@@ -136,6 +138,7 @@ final class StakedLock {
             guard state == .wanted else { return send(granted) }
             state = .held
             release = granted
+            grantNanoseconds = now - min(now, sent)
             addRivals(firstRivals)
             leaseEnd = sent + lease
             challengeTime = max(now, leaseEnd - marginNanoseconds)

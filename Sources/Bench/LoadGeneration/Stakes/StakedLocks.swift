@@ -107,7 +107,7 @@ final class StakedLocks: Stakes {
         lock.take(at: now, until: deadline)
     }
 
-    func placeAtStart(at now: UInt64) { trail.leadUp(at: now) }
+    func placeAtStart(at now: UInt64, windowStart: UInt64) { trail.leadUp(at: now, windowStart: windowStart) }
 
     /// Holds two locks in turn, so that one is an eighth to a quarter of a lease old.
     func placeEarly(at now: UInt64) {

@@ -11,6 +11,7 @@ struct OutageStakes<Operation> {
     var client = 0
     /// The clients whose latest write is still under way.
     var busyClients: Set<Int> = []
+    /// The answered writes since the latest strike.
     var ticks = 0
     var hasLeadUp = false
 }
@@ -41,11 +42,11 @@ extension StakedWrites {
     /// Writes new keys at several distances before the first 64 faults.
     ///
     /// A node may lose its latest writes, and the one just before its fault may not have reached it.
-    func leadUpToOutages(at now: UInt64) {
+    func leadUpToOutages(at now: UInt64, windowStart: UInt64) {
         guard stakesOutages, !plan.losesPower, !outage.hasLeadUp else { return }
         outage.hasLeadUp = true
         for fault in plan.faults.filter(\.threatensState).prefix(64) {
-            let distance = plan.warmUpNanoseconds + fault.afterNanoseconds
+            let distance = windowStart - min(now, windowStart) + fault.afterNanoseconds
             for lead in [25, 100, 400, 1_600].map(UInt64.milliseconds) where lead < distance {
                 setAlarm(now + distance - lead) { [self] _ in
                     guard let stake = series(for: .tick).first else { return }
@@ -71,6 +72,7 @@ extension StakedWrites {
     func stakeOutage(by fault: Fault?, at now: UInt64) {
         guard stakesOutages, let stage = OutageStage(after: fault) else { return }
         outage.latest += 1
+        outage.ticks = 0
         // Those writes would disturb the next loss of power.
         if stage == .recovery, plan.losesPower { return }
         writeInOutage(outage.latest, stage, since: now)
@@ -110,13 +112,15 @@ extension StakedWrites {
         return client
     }
 
-    /// A command may not have struck yet, so its changes come one by one, with every third write.
+    /// An absence may be brief, so it begins with each kind of change. Further ones come with every third write,
+    /// and after a command one by one, since it may not have struck yet.
     private func makeChanges(in stage: OutageStage, by client: Int) {
         outage.ticks += 1
-        guard stage != .command || outage.ticks % 3 == 0 else { return }
+        let isFirst = stage == .absence && outage.ticks == 1
+        guard isFirst || outage.ticks % 3 == 0 else { return }
         let due = outage.changes.prefix(stage == .command ? 1 : .max)
         outage.changes.removeFirst(due.count)
         for change in due { write([change], by: client) { _ in } }
-        if stage == .command, outage.changes.isEmpty { prepareOutage() }
+        if outage.changes.isEmpty { prepareOutage() }
     }
 }

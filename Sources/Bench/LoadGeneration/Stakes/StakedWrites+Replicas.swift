@@ -83,8 +83,8 @@ extension StakedWrites {
     }
 
     /// A crash may cost replicas their recent writes. So a user's store also gets an old one of each kind.
-    func placeAtStart(at now: UInt64) {
-        leadUpToOutages(at: now)
+    func placeAtStart(at now: UInt64, windowStart: UInt64) {
+        leadUpToOutages(at: now, windowStart: windowStart)
         guard probes != nil, plan.isFromFile, replicas.spreadTime == nil else { return }
         let spread = ConvergenceTimes.spreadNanoseconds + Self.tickNanoseconds
         replicas.spreadTime = now + spread

@@ -7,7 +7,7 @@ protocol Stakes: AnyObject {
     var pauseBeforeLoad: UInt64 { get }
 
     /// Stakes what must be old when the first fault comes. Each turn of the load begins with a call.
-    func placeAtStart(at now: UInt64)
+    func placeAtStart(at now: UInt64, windowStart: UInt64)
 
     /// Prepares for a fault, by its position in the plan.
     func place(before fault: Int, at now: UInt64)

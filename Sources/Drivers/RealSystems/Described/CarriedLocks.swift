@@ -10,6 +10,9 @@ import Workload
 /// Each acquisition has an owner of its own, so that a late release can't free a later hold. A release goes to the
 /// adapter that got the acquisition, because a library may know only its own holds.
 final class CarriedLocks {
+    private static let leastRivalGap = UInt64.milliseconds(2)
+    private static let longestRivalPause = UInt64.seconds(1)
+
     private let carrier: any Carrier
     private let servers: DescribedServers
     private let isFenced: Bool
@@ -19,6 +22,9 @@ final class CarriedLocks {
     /// Until when the release of each acquisition in doubt is repeated, by its owner.
     private var doubted: [Bytes: UInt64] = [:]
     private var acquisitions = 0
+    /// The least time in which a staked lock was refused, and when this client may next ask for one again.
+    private var quickestRefusal = UInt64.max
+    private var nextRivalTurn: UInt64 = 0
     private var random: SeededGenerator
 
     init(_ carrier: any Carrier, of servers: DescribedServers, isFenced: Bool, seed: UInt64) {
@@ -35,12 +41,12 @@ final class CarriedLocks {
             acquisitions += 1
             var request = Request(.acquire, Bytes("lock\(lock)"))
             (request.owner, request.leaseMilliseconds) = (Bytes("u\(user)-\(acquisitions)"), Int(lease))
-            let pause = leastPause(for: lock)
-            call.restart = { [unowned call, self] in acquire(request, for: user, attempt: 0, pause: pause, call) }
+            let isStaked = LockSource.isStaked(lock, options: servers.request.plan.workload)
+            call.restart = { [unowned call, self] in acquire(request, for: user, attempt: 0, isStaked: isStaked, call) }
             call.onFailure = { [unowned call, self] failure in
                 if failure.isUnknown { abandon(Self.release(of: request, at: call.adapter), call.hub, isHeld: false) }
             }
-            acquire(request, for: user, attempt: 0, pause: pause, call)
+            acquire(request, for: user, attempt: 0, isStaked: isStaked, call)
         case .release(_, let user, _):
             guard let (request, deaths) = held[user] else { return call.answer(.released(false)) }
             guard deaths == carrier.seat.deaths else {
@@ -63,21 +69,26 @@ final class CarriedLocks {
         return request
     }
 
-    private func leastPause(for lock: UInt32) -> UInt64 {
-        guard let pause = pauseOfRivals, LockSource.isStaked(lock, options: servers.request.plan.workload) else {
-            return 1
-        }
-        return pause
+    /// The rivals of one client take turns, so that they keep a slow node busy for at most a quarter of the time.
+    private func pauseOfRival(refusedSince sent: UInt64) -> UInt64 {
+        let now = MonotonicClock.now()
+        quickestRefusal = min(quickestRefusal, now - sent)
+        let turn = max(now + (pauseOfRivals ?? 1), nextRivalTurn)
+        guard turn - now < Self.longestRivalPause else { return Self.longestRivalPause }
+        nextRivalTurn = max(now, nextRivalTurn) + max(4 * quickestRefusal, Self.leastRivalGap)
+        return turn - now
     }
 
-    private func acquire(_ request: Request, for user: UInt32, attempt: UInt64, pause: UInt64, _ call: Call<LockResult>)
-    {
+    private func acquire(
+        _ request: Request, for user: UInt32, attempt: UInt64, isStaked: Bool, _ call: Call<LockResult>
+    ) {
         let sent = MonotonicClock.now()
         carrier.send(request, call) { [self] reply in
             guard case .done(let token) = reply else {
                 (call.mayHaveEffect, call.setback) = (false, .notDone(.timedOut, "the lock stayed busy"))
+                let pause = isStaked ? pauseOfRival(refusedSince: sent) : 1
                 return call.hub.after(pause + random.below(.microseconds(250) << min(attempt, 5))) {
-                    self.acquire(request, for: user, attempt: attempt + 1, pause: pause, call)
+                    self.acquire(request, for: user, attempt: attempt + 1, isStaked: isStaked, call)
                 }
             }
             guard let number = isFenced ? Self.number(ofToken: token) : 0 else {

@@ -27,6 +27,7 @@ struct StakedLockTests {
         /// The locks that the node of client 2 doesn't know.
         var missed: Set<UInt16> = []
         var overlaps = 0
+        var nanosecondsPerRequest = UInt64.milliseconds(1)
         var holds: [UInt16] = []
         private var alarms: [(due: UInt64, work: (UInt64) -> Void)] = []
         private var locks: UInt16 = 0
@@ -41,7 +42,7 @@ struct StakedLockTests {
             )
         }
 
-        private func soon(_ work: @escaping (UInt64) -> Void) { alarms.append((now + .milliseconds(1), work)) }
+        private func soon(_ work: @escaping (UInt64) -> Void) { alarms.append((now + nanosecondsPerRequest, work)) }
 
         private func acquire(_ lock: UInt16, by client: Int, _ then: @escaping (StakedLock.Release?, UInt64) -> Void) {
             soon { [self] now in
@@ -158,13 +159,12 @@ struct StakedLockTests {
     func trail(from: UInt64, to: UInt64) throws {
         let server = Server()
         var plan = try RecordExamples.plan()
-        plan.warmUpNanoseconds = 0
         plan.workload.keyPrefix = "own:"
         plan.faults = try ["5s kill 2", "6s restart 2"].map(TimedFault.init(parsing:))
         let stakes = StakedLocks(plan, server.requests, witnesses: [0, 1, 2])
         var known: Set<UInt16> = []
         var lost: Set<UInt16> = []
-        stakes.placeAtStart(at: 0)
+        stakes.placeAtStart(at: 0, windowStart: 0)
         for moment in stride(from: UInt64(0), through: 8_000, by: 10) {
             server.run(until: .milliseconds(moment))
             if moment == from { known = server.locked }
@@ -177,6 +177,16 @@ struct StakedLockTests {
         stakes.settle(at: server.now) {}
         server.run(until: .seconds(16))
         #expect((server.overlaps > 0) == (from < to) && server.holds.isEmpty)
+    }
+
+    @Test("a slow server gets fewer locks", arguments: [(1, 40...64), (50, 8...16)] as [(UInt64, ClosedRange<Int>)])
+    func slowServer(milliseconds: UInt64, held: ClosedRange<Int>) throws {
+        let server = Server()
+        server.nanosecondsPerRequest = .milliseconds(milliseconds)
+        let stakes = StakedLocks(try RecordExamples.plan(), server.requests, witnesses: [0, 1, 2])
+        stakes.noteStrike(try Fault(parsing: "restart 2"), at: 0)
+        server.run(until: .seconds(5))
+        #expect(held.contains(server.holds.count))
     }
 
     @Test("each side of a cut has a rival for each node that its clients begin with")

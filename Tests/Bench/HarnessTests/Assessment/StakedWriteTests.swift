@@ -46,7 +46,7 @@ struct StakedWriteTests {
             then(StakeReceipt(client: 0, time: 0, node: nil))
         }
         let stakes = try #require(writes)
-        stakes.placeAtStart(at: 0)
+        stakes.placeAtStart(at: 0, windowStart: 0)
         #expect(times.sorted() == (nodes > 1 ? [600, 900, 975] : []))
         #expect(Set(stakes.placed.map(\.removal?.shellCommand)).count == 1 + times.count)
     }

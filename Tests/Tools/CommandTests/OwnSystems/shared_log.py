@@ -11,6 +11,8 @@ $WAY says what a restarted node lacks of the rows that it had applied:
 - deaf: the same, but only those that change a key.
 - head: the same, but only those of the first 80 ms.
 - gap: nothing, but it skips the rows of the 300 ms that it takes to start.
+- deaf-gap: the same for 600 ms, but only those that change a key.
+- slow: nothing, but each node takes 50 ms for a request.
 """
 
 import fcntl
@@ -39,14 +41,14 @@ if way == "old":
 data = {key: value for _, key, value in rows}
 if way == "one" and rows:
     del data[[key for key in data if re.search(r"k[1-9]\d{3,5}$", key)][-1]]
-if way in ("missed", "deaf", "head", "gap") and rows:
+if way in ("missed", "deaf", "head", "gap", "deaf-gap") and rows:
     started = time.time()
-    time.sleep(0.3 if way == "gap" else 0)
+    time.sleep({"gap": 0.3, "deaf-gap": 0.6}.get(way, 0))
     fcntl.flock(log, fcntl.LOCK_EX)
     for moment, key, value in [json.loads(line) for line in iter(log.readline, "") if line.endswith("\n")]:
-        if way == "deaf":
+        if way in ("deaf", "deaf-gap"):
             data.setdefault(key, value)
-        if (way == "head" and moment > rows[-1][0] + 0.08) or (way == "gap" and moment < started):
+        if (way == "head" and moment > rows[-1][0] + 0.08) or (way.endswith("gap") and moment < started):
             data[key] = value
     fcntl.flock(log, fcntl.LOCK_UN)
 position = log.tell()
@@ -115,6 +117,8 @@ def apply(key, body):
 
 def handle(key, body, _):
     with lock:
+        if way == "slow":
+            time.sleep(0.05)
         fcntl.flock(log, fcntl.LOCK_EX)
         follow()
         written, answer = apply(key, body)
