@@ -6,6 +6,20 @@ import Tier
 struct ReplicaLossTests {
     private static let crash = "--think 5ms --warm-up 0s --duration 3s --fault '1500ms kill 1 for 1s'"
 
+    private static func locks(way: String) -> String {
+        """
+        service: lock
+        promise: exclusive
+        options: {way: \(way)}
+        nodes: 3
+        start: \(OwnSystem.python("shared_log.py"))
+        client:
+          http:
+            acquire: {method: PUT, path: /locks/$LOCK, body: $OWNER $LEASE_MS, busy: 409}
+            release: {method: PUT, path: /locks/$LOCK, body: $OWNER 0, not-held: 409}
+        """
+    }
+
     @Test(
         "transactions overwrite their keys, and the loss still shows",
         arguments: Tier.sample(1, of: ["all", "recent", "missed", "deaf", "sound"]))
@@ -74,20 +88,16 @@ struct ReplicaLossTests {
 
     @Test("and so must a lock service", .enabled(if: Tier.isAll), arguments: ["old", "missed", "gap", "sound"])
     func missedGrants(way: String) async throws {
-        let text = """
-            service: lock
-            promise: exclusive
-            options: {way: \(way)}
-            nodes: 3
-            start: \(OwnSystem.python("shared_log.py"))
-            client:
-              http:
-                acquire: {method: PUT, path: /locks/$LOCK, body: $OWNER $LEASE_MS, busy: 409}
-                release: {method: PUT, path: /locks/$LOCK, body: $OWNER 0, not-held: 409}
-            """
         let run = try await OwnSystem.run(
-            text, "--think 5ms --lease 4s --fault '1s pause 2 for 100ms' --fault '1300ms kill 1 for 1s'")
+            Self.locks(way: way), "--think 5ms --lease 4s --fault '1s pause 2 for 100ms' --fault '1300ms kill 1 for 1s'"
+        )
         let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
         #expect(way == "sound" ? verdict.isCorrect : verdict.isViolated, "\(run.result.testDescription)")
+    }
+
+    @Test("the staked locks don't overload a slow service", .enabled(if: Tier.isAll))
+    func slowLocks() async throws {
+        let run = try await OwnSystem.run(Self.locks(way: "slow"), "--rate 5 --fault '1s kill 1 for 1s'")
+        #expect(run.records.first?.verdict.isCorrect == true, "\(run.result.testDescription)")
     }
 }
