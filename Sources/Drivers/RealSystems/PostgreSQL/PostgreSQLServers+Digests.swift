@@ -10,8 +10,8 @@ extension PostgreSQLServers {
         AND pg_is_in_recovery()
         """
     private static let lapseQuery = """
-        SELECT CASE WHEN NOT pg_is_in_recovery() THEN 'none' WHEN pg_is_wal_replay_paused() THEN 'paused'
-        WHEN EXISTS (SELECT 1 FROM pg_stat_wal_receiver) THEN 'none' ELSE 'unlinked' END
+        SELECT CASE WHEN NOT pg_is_in_recovery() THEN 'primary' WHEN pg_is_wal_replay_paused() THEN 'paused'
+        WHEN EXISTS (SELECT 1 FROM pg_stat_wal_receiver) THEN 'following' ELSE 'unlinked' END
         """
     private static let lapses = ["paused": "had paused its replay", "unlinked": "streamed from no primary"]
 
@@ -34,6 +34,7 @@ extension PostgreSQLServers {
         var digest = schema == .locks ? DataDigest(server: endpoint) : digestOfTable(on: server, control)
         let state = try? run(Self.lapseQuery, on: server, control)
         digest.lapse = state?.first.flatMap { Self.lapses[$0] }
+        digest.isPrimary = state == ["primary"]
         return digest
     }
 

@@ -38,6 +38,7 @@ extension RedisNodes {
                 try keys.map { try digest(ofRunning: node, facts, keys: $0, control) }
                 ?? digest(ofPrivate: node, facts, control)
             if Self.isUnlinked(facts) { found.lapse = "had no link to its primary" }
+            found.isPrimary = facts["role"] == "master"
             return found
         } catch {
             return DataDigest(server: node.endpoint, refusal: ServerLogin.shown("\(error)", login: login))

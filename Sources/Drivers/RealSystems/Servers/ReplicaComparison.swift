@@ -15,6 +15,7 @@ struct DataDigest {
     var refusal: String?
     /// How it says that it doesn't follow its primary. Reads and locks leave no data that would show that.
     var lapse: String?
+    var isPrimary = false
 
     /// Whether the server says that it isn't up to date. Other refusals may be its normal state.
     var lacksData: Bool { ["LOADING ", "MASTERDOWN "].contains { refusal?.contains($0) == true } }
@@ -37,6 +38,8 @@ struct ReplicaComparison: Sendable {
     private var readable: Set<SocketAddress> = []
     /// Those of them that were a primary, or followed one.
     private var current: Set<SocketAddress> = []
+    /// Whether no two of them were primaries of the same data.
+    private var hadSinglePrimaries = false
     /// Warnings that name the others.
     private(set) var notes: [String] = []
 
@@ -45,7 +48,9 @@ struct ReplicaComparison: Sendable {
     /// A user's command may leave a replica up and useless. So this notes before the load which ones can be read.
     init(before plan: PlannedTrial, of servers: (any ReplicatedServers)?, _ control: Control) {
         guard let servers, plan.hasCommands else { return }
-        for digest in servers.digests(control) {
+        let digests = servers.digests(control)
+        hadSinglePrimaries = digests.filter(\.isPrimary).orderedGroups(by: \.shard).allSatisfy { $0.members.count == 1 }
+        for digest in digests {
             let name = Self.name(of: digest.server, among: servers, under: plan)
             if let refusal = digest.refusal, !digest.lacksData {
                 notes.append("the data of \(name) can't be compared with that of the others: \(Self.shown(refusal))")
@@ -97,6 +102,10 @@ struct ReplicaComparison: Sendable {
             let hasPrimary = copies.contains { $0.lapse == nil }
             for copy in copies where hasPrimary && current.contains(copy.server.address) {
                 if let lapse = copy.lapse { return "\(name(copy.server)) \(lapse)" }
+            }
+            let primaries = copies.filter(\.isPrimary)
+            if hadSinglePrimaries, primaries.count > 1 {
+                return "\(name(primaries[0].server)) and \(name(primaries[1].server)) were both primaries"
             }
             guard let other = copies.first(where: { $0.text != copies[0].text }) else { continue }
             return "\(name(copies[0].server)) and \(name(other.server)) had different data"

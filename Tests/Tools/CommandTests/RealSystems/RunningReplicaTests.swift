@@ -106,6 +106,18 @@ struct RunningReplicaTests {
         }
     }
 
+    @Test("a drill must not leave two primaries", .needs("postgresql"), .enabled(if: Tier.isAll))
+    func secondPrimary() async throws {
+        try await OwnServers.with { own in
+            let primary = try await OwnPostgreSQL(own)
+            let standby = try await OwnPostgreSQL(own, following: primary)
+            try await drill(
+                "postgresql-lock --connect postgresql://ann@127.0.0.1:\(primary.port),127.0.0.1:\(standby.port)/postgres",
+                command: "\(standby.psql()) -c \"SELECT pg_promote()\"", harming: standby.port,
+                sign: "were both primaries")
+        }
+    }
+
     @Test("a standby that is down behind a pooler isn't compared", .needs("pgbouncer"), .enabled(if: Tier.isAll))
     func pooler() async throws {
         try await OwnServers.with { own in
