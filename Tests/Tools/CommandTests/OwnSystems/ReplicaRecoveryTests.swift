@@ -23,6 +23,8 @@ struct ReplicaRecoveryTests {
     private static let cut = "--think 50ms --fault '1s partition 2|rest' --fault '3s heal'"
     private static let replicaCrash = "--rate 200 --duration 2s --fault '500ms kill 1' --fault '1s restart 1'"
     private static let slowCrash = "--rate 10 --fault '1s kill 0' --fault '2s restart 0'"
+    /// Amid several crashes, the sign of a loss depends on when the reads fall. `ConvergenceTests` tests each sign.
+    private static let anyLoss = "lacked an acknowledged write|the nodes disagreed|each node had lost writes"
 
     private func run(flaw: String, _ flags: String, promise: String = "eventual") async throws -> RealRun {
         let server = "FLAW=\(flaw) python3 '\(Self.script.path)'"
@@ -105,17 +107,17 @@ struct ReplicaRecoveryTests {
                 ("briefly-deaf", longCrash, "lacked an acknowledged write"),
                 ("deletes-win", crash, "the nodes disagreed"),
                 ("no-tombstones", crash, "the nodes disagreed"),
-                ("old-tombstones", twoCrashes, "lacked an acknowledged write|the nodes disagreed"),
+                ("old-tombstones", twoCrashes, anyLoss),
                 ("old-tombstones", longCommand, "lacked an acknowledged write|the nodes disagreed"),
                 ("briefly-deaf", crash, "lacked an acknowledged write"),
                 ("briefly-deaf", lateCommand + " --duration 7s", "lacked an acknowledged write"),
                 ("restamping", lateCommand, "lacked an acknowledged write"),
                 ("deaf", lateCommand, "lacked an acknowledged write|some keys took no write"),
                 ("restamping", crash, "lacked an acknowledged write"),
-                ("restamping", "--think 50ms --duration 7s --fault 'every 2s kill 0 for 1s'", "lacked an acknowledged"),
-                ("compaction", manyBlackouts, "lacked an acknowledged write"),
+                ("restamping", "--think 50ms --duration 7s --fault 'every 2s kill 0 for 1s'", anyLoss),
+                ("compaction", manyBlackouts, anyLoss),
                 ("forgetful", pauseCommand, "lacked an acknowledged write|the nodes disagreed"),
-                ("one-log", twoBlackouts, "lacked an acknowledged write"),
+                ("one-log", twoBlackouts, anyLoss),
                 ("no-repair", lateCommand, "the nodes disagreed"),
                 ("no-repair", crash, "the nodes disagreed"),
                 ("read-only", crash, "node 0 served writes before the faults, and none after them"),
