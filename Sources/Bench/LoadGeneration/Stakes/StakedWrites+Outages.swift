@@ -4,8 +4,10 @@ import Records
 
 /// What is at stake for a node that misses writes, and must never show an older state afterwards.
 struct OutageStakes<Operation> {
-    /// Overwrites and deletes of keys from before the fault.
+    /// Overwrites and deletes of keys from just before the fault.
     var changes: [StakedWrite<Operation>] = []
+    /// The same for keys from long before it, the oldest first.
+    var oldChanges: [StakedWrite<Operation>] = []
     /// Only the latest fault's writes go on.
     var latest = 0
     var client = 0
@@ -36,6 +38,9 @@ enum OutageStage {
 
 // A node has to catch up with the writes during a fault. The load would overwrite them as soon as the node is back.
 extension StakedWrites {
+    /// Enough for two outages of several seconds. Later ones get the keys that take their place.
+    private static var setsOfOldKeys: Int { 16 }
+
     /// Replicas that may lag get more than this; see ``ReplicaStakes``.
     private var stakesOutages: Bool { probes == nil && plan.nodes > 1 && plan.workload.keyPrefix != nil }
 
@@ -56,15 +61,36 @@ extension StakedWrites {
         }
     }
 
+    /// For each kind of change, the write that gives a new key its value.
+    private func newKeysToChange() -> [(first: Stake, change: Stake)] {
+        // The sync of a further write could make up for one that a loss of power is to show as missing.
+        guard stakesOutages, !plan.losesPower else { return [] }
+        return keysToChange(by: 0).map { ($0.first[0], $0.change.stake) }
+    }
+
+    /// The prologue's writes for keys that change while a node is away.
+    ///
+    /// A node may merge the others' snapshot into its own, which has only keys of some age.
+    func prepareOldChanges() -> [Stake] {
+        let keys = (0..<Self.setsOfOldKeys).flatMap { _ in newKeysToChange() }
+        outage.oldChanges = keys.map(\.change)
+        return keys.map(\.first)
+    }
+
     /// Gives new keys the values that the fault's writes will change.
     func prepareOutage() {
-        // The sync of a further write could make up for one that a loss of power is to show as missing.
-        guard stakesOutages, !plan.losesPower else { return }
         outage.changes = []
-        for kind in kindsOfChanges {
-            let own = series(for: .test)
-            guard own.indices.contains(kind) else { continue }
-            write([own[0]]) { [self] in if $0 { outage.changes.append(own[kind]) } }
+        prepareChanges { [self] in outage.changes.append($0) }
+    }
+
+    /// A recovery may lose the newest key, and its change would hide that. So a key that stays follows each.
+    private func prepareChanges(then keep: @escaping (Stake) -> Void) {
+        for (first, change) in newKeysToChange() {
+            write([first]) { [self] isAnswered in
+                guard isAnswered else { return }
+                keep(change)
+                write(series(for: .tick).prefix(1)) { _ in }
+            }
         }
     }
 
@@ -99,7 +125,9 @@ extension StakedWrites {
                 guard isAnswered, outage.latest == number else { return }
                 // Further ones would disturb the next loss of power.
                 if plan.losesPower { outage.latest += 1 }
+                outage.ticks += 1
                 makeChanges(in: stage, by: client)
+                if stage != .recovery { changeOldKeys(by: client) }
             }
         }
     }
@@ -115,12 +143,20 @@ extension StakedWrites {
     /// An absence may be brief, so it begins with each kind of change. Further ones come with every third write,
     /// and after a command one by one, since it may not have struck yet.
     private func makeChanges(in stage: OutageStage, by client: Int) {
-        outage.ticks += 1
         let isFirst = stage == .absence && outage.ticks == 1
         guard isFirst || outage.ticks % 3 == 0 else { return }
         let due = outage.changes.prefix(stage == .command ? 1 : .max)
         outage.changes.removeFirst(due.count)
         for change in due { write([change], by: client) { _ in } }
         if outage.changes.isEmpty { prepareOutage() }
+    }
+
+    /// Old keys are scarce, so they change with the first write, the second, the fourth, and so on.
+    private func changeOldKeys(by client: Int) {
+        guard outage.ticks.nonzeroBitCount == 1 else { return }
+        let due = outage.oldChanges.prefix(kindsOfChanges.count)
+        outage.oldChanges.removeFirst(due.count)
+        for change in due { write([change], by: client) { _ in } }
+        prepareChanges { [self] in outage.oldChanges.append($0) }
     }
 }

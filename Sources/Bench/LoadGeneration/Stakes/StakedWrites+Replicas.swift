@@ -49,7 +49,7 @@ struct ReplicaStakes<Operation> {
 // Some replica misses the writes during a fault, and has to catch up. The load would hide one that doesn't, by
 // overwriting its own keys.
 extension StakedWrites {
-    private typealias Change = ReplicaStakes<Operation>.Change
+    typealias Change = ReplicaStakes<Operation>.Change
 
     enum Purpose {
         /// Writes just after a fault has taken effect.
@@ -236,7 +236,7 @@ extension StakedWrites {
     }
 
     /// For each kind of change, the write that gives a new key its value.
-    private func keysToChange(by client: Int) -> [(first: [Stake], change: Change)] {
+    func keysToChange(by client: Int) -> [(first: [Stake], change: Change)] {
         kindsOfChanges.compactMap { kind in
             let own = series(for: .test)
             guard own.indices.contains(kind) else { return nil }

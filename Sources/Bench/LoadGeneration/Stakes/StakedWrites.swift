@@ -69,7 +69,7 @@ final class StakedWrites<Operation>: Stakes {
         self.send = send
         self.plan = plan
         waitNanoseconds = .milliseconds(20) + 4 * plan.paceOfSurroundings.nanoseconds
-        let firstWrites = prepareFirstChanges()
+        let firstWrites = prepareFirstChanges() + prepareOldChanges()
         placed += firstWrites
     }
 

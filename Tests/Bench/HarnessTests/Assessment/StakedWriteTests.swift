@@ -46,9 +46,37 @@ struct StakedWriteTests {
             then(StakeReceipt(client: 0, time: 0, node: nil))
         }
         let stakes = try #require(writes)
+        let prologue = stakes.placed.count
         stakes.placeAtStart(at: 0, windowStart: 0)
         #expect(times.sorted() == (nodes > 1 ? [600, 900, 975] : []))
-        #expect(Set(stakes.placed.map(\.removal?.shellCommand)).count == 1 + times.count)
+        #expect(Set(stakes.placed.map(\.removal?.shellCommand)).count == prologue + times.count)
+    }
+
+    @Test("while a node is away, keys of the prologue change in each way, and the newest key stays")
+    func oldKeys() throws {
+        var plan = PlannedTrial(
+            variant: "any", subject: .cluster, family: .consensus, nodes: 3,
+            workload: WorkloadOptions(mix: try OperationMix(parsing: "put"), keyPrefix: "a"))
+        plan.extraWrites = [.delete]
+        plan.faults = [try TimedFault(parsing: "1s kill 0")]
+        var alarms: [(UInt64) -> Void] = []
+        let setAlarm: NodeWatch.SetAlarm = { _, work in alarms.append(work) }
+        let writes = StakedWrites<KeyValueCommand>(of: KeyValueSource.self, plan, probes: nil, setAlarm: setAlarm) {
+            _, _, then in
+            then(StakeReceipt(client: 0, time: 0, node: nil))
+        }
+        let stakes = try #require(writes)
+        let prologue = Set(stakes.placed.map(\.removal?.shellCommand))
+        stakes.place(before: 0, at: .seconds(1))
+        let newest = stakes.placed.last?.removal?.shellCommand
+        let before = stakes.placed.count
+        stakes.noteStrike(nil, at: .seconds(1))
+        for _ in 0..<8 { alarms.removeFirst()(0) }
+        let later = stakes.placed[before...]
+        let changes = later.filter { prologue.contains($0.removal?.shellCommand) }
+        #expect(changes.map(\.kind) == (0..<4).flatMap { _ in ["a put of an old key", "a delete"] })
+        #expect(Set(changes.map(\.removal?.shellCommand)).count == changes.count)
+        #expect(!later.contains { $0.removal?.shellCommand == newest })
     }
 
     @Test("a cas is staked although the load has none, and one that creates a key needs no delete")

@@ -78,7 +78,7 @@ struct ReplicaLossTests {
 
     @Test(
         "a store must catch up with what it has missed",
-        arguments: Tier.sample(1, of: ["missed", "deaf", "gap", "deaf-gap", "sound"]))
+        arguments: Tier.sample(1, of: ["missed", "deaf", "gap", "deaf-gap", "merge", "sound"]))
     func missedWrites(way: String) async throws {
         let text = OwnSystem.smallStore("shared_log.py", way: way, nodes: 3)
         let run = try await OwnSystem.run(text, Self.crash + " --key-count 1")

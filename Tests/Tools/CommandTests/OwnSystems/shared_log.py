@@ -9,6 +9,7 @@ $WAY says what a restarted node lacks of the rows that it had applied:
 - old: those before its last second.
 - missed: nothing, but it skips the rows from its absence.
 - deaf: the same, but only those that change a key.
+- merge: the same, but only those that change a staked key from before its last second.
 - head: the same, but only those of the first 80 ms.
 - gap: nothing, but it skips the rows of the 300 ms that it takes to start.
 - deaf-gap: the same for 600 ms, but only those that change a key.
@@ -41,13 +42,16 @@ if way == "old":
 data = {key: value for _, key, value in rows}
 if way == "one" and rows:
     del data[[key for key in data if re.search(r"k[1-9]\d{3,5}$", key)][-1]]
-if way in ("missed", "deaf", "head", "gap", "deaf-gap") and rows:
+if way in ("missed", "deaf", "merge", "head", "gap", "deaf-gap") and rows:
+    snapshot = {key for moment, key, _ in rows if moment < rows[-1][0] - 1 and not key.endswith("k0")}
     started = time.time()
     time.sleep({"gap": 0.3, "deaf-gap": 0.6}.get(way, 0))
     fcntl.flock(log, fcntl.LOCK_EX)
     for moment, key, value in [json.loads(line) for line in iter(log.readline, "") if line.endswith("\n")]:
         if way in ("deaf", "deaf-gap"):
             data.setdefault(key, value)
+        if way == "merge" and key not in snapshot:
+            data[key] = value
         if (way == "head" and moment > rows[-1][0] + 0.08) or (way.endswith("gap") and moment < started):
             data[key] = value
     fcntl.flock(log, fcntl.LOCK_UN)
