@@ -156,8 +156,11 @@ struct ValidityTests {
 
     @Test("a trial with a planned fault is valid only if the system recovers")
     func planned() throws {
-        func afterFault(servedFor intervals: UInt64, isInterrupted: Bool = false) throws -> Validity {
+        func afterFault(servedFor intervals: UInt64, isInterrupted: Bool = false, isLock: Bool = false) throws
+            -> Validity
+        {
             try judged { record in
+                if isLock { record.plan.family = .locks }
                 record.isInterrupted = isInterrupted
                 record.plan.faults = [try TimedFault(parsing: "1s kill 0")]
                 record.timeline = Timeline(intervalNanoseconds: 100_000_000)
@@ -173,6 +176,7 @@ struct ValidityTests {
         #expect(!dead.isValid)
         let note = "errors: the system didn't recover within the window; nothing was answered in the last 1000 ms"
         #expect(dead.notes.contains { $0.hasPrefix(note) })
+        #expect(try afterFault(servedFor: 10, isLock: true).notes.contains { $0.contains("waiting out its lease") })
         #expect(try afterFault(servedFor: 20).isValid)
         #expect(try afterFault(servedFor: 10, isInterrupted: true).notes.contains { $0.contains("interrupted in an") })
     }

@@ -104,9 +104,11 @@ package enum Assessment {
             return record.validity.refuse(.errors, "\(TrialRecord.earlyFailures); \(advice)")
         }
         if service.hasLastingFailures, service.kindsInOutage.isEmpty, !record.plan.followsEvents {
-            let advice =
-                load.isShortOfNodes
-                ? "a killed node stayed down, so add a restart" : "they may fail without any fault too, or end later"
+            let cause =
+                record.plan.family == .locks
+                ? "a lock may be waiting out its lease, so try a longer --duration"
+                : "they may fail without any fault too, or end later"
+            let advice = load.isShortOfNodes ? "a killed node stayed down, so add a restart" : cause
             return record.validity.refuse(.errors, "\(TrialRecord.lastingFailures); \(advice)")
         }
         let overtime = load.overtimeNanoseconds

@@ -157,6 +157,10 @@ enum TrialValidity {
         }
         let (plan, lost) = (record.plan, record.arrivals.offered &- record.arrivals.completed)
         if plan.faults.contains(where: \.namesHolder) { return "the users still waited for locks at the end; \(fact)" }
+        if plan.family == .locks, silence < plan.workload.leaseNanoseconds {
+            return "the window ended before a recovery; \(fact). A lock may be waiting out its lease, "
+                + "so try a longer --duration"
+        }
         if plan.isClosedLoop, silence < plan.timeoutNanoseconds, lost <= plan.clients * plan.inFlight {
             return "the users still waited at the end; \(fact). They may have waited for a silent member or a lost "
                 + "request; a shorter --timeout tells whether the system recovered"
