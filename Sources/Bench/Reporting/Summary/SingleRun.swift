@@ -111,9 +111,15 @@ struct SingleRun {
         }
     }
 
+    /// The kind of operation that had the longest outage; nil if all had it, or a part of one kind.
+    private var kindWithoutService: String? {
+        guard partialOutage == nil else { return nil }
+        let outages = (record.sides.first ?? []).flatMap { $0.outages ?? [] }
+        return outages.max { $0.nanoseconds < $1.nanoseconds }?.kind
+    }
+
     /// Says which operations had the longest outage, if others were served in it.
     private var kindOfOutage: String? {
-        let outages = (record.sides.first ?? []).flatMap { $0.outages ?? [] }
         let struck = (record.sides.first ?? []).filter { !$0.since.isEmpty }.flatMap { $0.outages ?? [] }
         let whole = struck.filter { $0.kind == nil }.map(\.nanoseconds).max() ?? 0
         let silence =
@@ -129,9 +135,7 @@ struct SingleRun {
             let cause = isOutageOlderThanFaults ? " That began before any fault." : ""
             return "Those operations \(fate) while others succeeded." + cause + silence
         }
-        guard let kind = outages.max(by: { $0.nanoseconds < $1.nanoseconds })?.kind else {
-            return nil
-        }
+        guard let kind = kindWithoutService else { return nil }
         return "In that time no '\(kind)' operation succeeded"
             + (silence.isEmpty ? ", but some other operations did." : "." + silence)
     }
@@ -150,11 +154,14 @@ struct SingleRun {
         let clauses = figures.compactMap { figure in
             let side = figure.title == Figure.worstOutage.title && Figure.minorityOutage.isShown(for: [row]) ? main : ""
             let scope =
-                figure.title == Figure.worstOutage.title && isOutagePartial
+                figure.title == Figure.worstOutage.title && (isOutagePartial || kindWithoutService != nil)
                 ? " for some operations" : ""
             return figure.reading(of: row).map { "\(side)\(figure.noun)\(scope) was \($0.words)" }
         }
         let story = event + FirstFault.sequel(in: [row])
+        if clauses.isEmpty, let noOutage {
+            return "After \(story), \(noOutage.prefix(1).lowercased())\(noOutage.dropFirst())"
+        }
         let effects =
             clauses.isEmpty ? "\(story.capitalisedSentence)." : "After \(story), \(clauses.joined(separator: "; "))."
         let hold = !clauses.isEmpty && noOutage == nil ? holdOfSyncs : ""

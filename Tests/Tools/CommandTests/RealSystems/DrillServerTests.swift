@@ -96,7 +96,8 @@ struct DrillServerTests {
             let (refused, _) = try await run(line, faults: ["500ms run: \(refusal) 5; sleep 2; \(refusal) 0"], in: own)
             refused.expect(status: 3, error: "'outage > 1s'")
             #expect(
-                refused.output.contains("no 'put' operation succeeded") && !refused.output.contains("went on"),
+                refused.output.contains("no 'put' operation succeeded")
+                    && refused.output.contains("for some operations") && !refused.output.contains("went on"),
                 "\(refused)")
             let (_, late) = try await run(line, faults: ["3500ms run: \(client) client pause 2000"], in: own)
             #expect(late?.longestOutage.map { $0.isLowerBound || $0.nanoseconds > 1_000_000_000 } != false)
