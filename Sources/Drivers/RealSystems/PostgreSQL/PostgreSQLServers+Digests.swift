@@ -9,9 +9,13 @@ extension PostgreSQLServers {
         SELECT 1 FROM pg_settings WHERE name = 'recovery_min_apply_delay' AND setting::int > 30000
         AND pg_is_in_recovery()
         """
-    private static let lapseQuery = """
+    /// The state, the position, and the identity. A user without rights sees no status of a receiver.
+    private static let stateQuery = """
         SELECT CASE WHEN NOT pg_is_in_recovery() THEN 'primary' WHEN pg_is_wal_replay_paused() THEN 'paused'
-        WHEN EXISTS (SELECT 1 FROM pg_stat_wal_receiver) THEN 'following' ELSE 'unlinked' END
+        WHEN EXISTS (SELECT 1 FROM pg_stat_wal_receiver WHERE coalesce(status, 'streaming') = 'streaming')
+        THEN 'following' ELSE 'unlinked' END;
+        SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END;
+        SELECT extract(epoch FROM pg_postmaster_start_time())
         """
     private static let lapses = ["paused": "had paused its replay", "unlinked": "streamed from no primary"]
 
@@ -32,9 +36,10 @@ extension PostgreSQLServers {
         case .success: break
         }
         var digest = schema == .locks ? DataDigest(server: endpoint) : digestOfTable(on: server, control)
-        let state = try? run(Self.lapseQuery, on: server, control)
-        digest.lapse = state?.first.flatMap { Self.lapses[$0] }
-        digest.isPrimary = state == ["primary"]
+        guard let answers = try? run(Self.stateQuery, on: server, control), answers.count == 3 else { return digest }
+        digest.lapse = Self.lapses[answers[0]]
+        digest.position = answers[1]
+        if answers[0] == "primary" { digest.identityOfPrimary = answers[2] }
         return digest
     }
 

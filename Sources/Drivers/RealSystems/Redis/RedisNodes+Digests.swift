@@ -38,7 +38,9 @@ extension RedisNodes {
                 try keys.map { try digest(ofRunning: node, facts, keys: $0, control) }
                 ?? digest(ofPrivate: node, facts, control)
             if Self.isUnlinked(facts) { found.lapse = "had no link to its primary" }
-            found.isPrimary = facts["role"] == "master"
+            if facts["role"] == "master" {
+                found.identityOfPrimary = facts["master_replid"] ?? "\(node.endpoint.address)"
+            }
             return found
         } catch {
             return DataDigest(server: node.endpoint, refusal: ServerLogin.shown("\(error)", login: login))

@@ -15,7 +15,10 @@ struct DataDigest {
     var refusal: String?
     /// How it says that it doesn't follow its primary. Reads and locks leave no data that would show that.
     var lapse: String?
-    var isPrimary = false
+    /// Nil unless it is a primary. Two addresses may lead to one, and then have the same.
+    var identityOfPrimary: String?
+    /// How far it is in the primary's log. A replica may stay connected to a log that it can't apply.
+    var position: String?
 
     /// Whether the server says that it isn't up to date. Other refusals may be its normal state.
     var lacksData: Bool { ["LOADING ", "MASTERDOWN "].contains { refusal?.contains($0) == true } }
@@ -49,7 +52,7 @@ struct ReplicaComparison: Sendable {
     init(before plan: PlannedTrial, of servers: (any ReplicatedServers)?, _ control: Control) {
         guard let servers, plan.hasCommands else { return }
         let digests = servers.digests(control)
-        hadSinglePrimaries = digests.filter(\.isPrimary).orderedGroups(by: \.shard).allSatisfy { $0.members.count == 1 }
+        hadSinglePrimaries = digests.orderedGroups(by: \.shard).allSatisfy { Self.primaries(in: $0.members).count < 2 }
         for digest in digests {
             let name = Self.name(of: digest.server, among: servers, under: plan)
             if let refusal = digest.refusal, !digest.lacksData {
@@ -72,10 +75,15 @@ struct ReplicaComparison: Sendable {
         on servers: any ReplicatedServers, within limit: UInt64, naming name: (Endpoint) -> String, _ control: Control
     ) -> String? {
         let patience = Patience(nanoseconds: limit, isCancelled: control.isCancelled)
+        var firstPositions: [SocketAddress: String] = [:]
         while true {
             let isLast = patience.isOver
             let start = MonotonicClock.now()
-            guard let difference = difference(among: servers.digests(control), naming: name) else { return nil }
+            let digests = servers.digests(control)
+            for digest in digests where firstPositions[digest.server.address] == nil {
+                firstPositions[digest.server.address] = digest.position
+            }
+            guard let difference = difference(among: digests, since: firstPositions, naming: name) else { return nil }
             if isLast { return "\(Quantity.describe(nanoseconds: limit)) after the load, \(difference)" }
             // Others may use the servers, so the reads take at most a fifth of the time.
             let rest = max(.milliseconds(200), 4 * (MonotonicClock.now() - start))
@@ -92,7 +100,9 @@ struct ReplicaComparison: Sendable {
         return control.isCancelled() ? nil : difference
     }
 
-    private func difference(among digests: [DataDigest], naming name: (Endpoint) -> String) -> String? {
+    private func difference(
+        among digests: [DataDigest], since firstPositions: [SocketAddress: String], naming name: (Endpoint) -> String
+    ) -> String? {
         for digest in digests where digest.lacksData || readable.contains(digest.server.address) {
             guard let refusal = digest.refusal else { continue }
             return "\(name(digest.server)) showed no data: \(Self.shown(refusal))"
@@ -100,10 +110,17 @@ struct ReplicaComparison: Sendable {
         for (_, copies) in digests.filter({ $0.refusal == nil }).orderedGroups(by: \.shard) {
             // If none is current, the primary is down, and there is none to follow.
             let hasPrimary = copies.contains { $0.lapse == nil }
+            let primaries = Self.primaries(in: copies)
             for copy in copies where hasPrimary && current.contains(copy.server.address) {
                 if let lapse = copy.lapse { return "\(name(copy.server)) \(lapse)" }
+                guard let position = copy.position, copy.identityOfPrimary == nil, !primaries.isEmpty else { continue }
+                // A primary that others write to is always ahead, so it is enough that the replica advances.
+                if position == firstPositions[copy.server.address],
+                    !primaries.contains(where: { $0.position == position })
+                {
+                    return "\(name(copy.server)) didn't advance in its primary's log"
+                }
             }
-            let primaries = copies.filter(\.isPrimary)
             if hadSinglePrimaries, primaries.count > 1 {
                 return "\(name(primaries[0].server)) and \(name(primaries[1].server)) were both primaries"
             }
@@ -111,6 +128,10 @@ struct ReplicaComparison: Sendable {
             return "\(name(copies[0].server)) and \(name(other.server)) had different data"
         }
         return nil
+    }
+
+    private static func primaries(in copies: [DataDigest]) -> [DataDigest] {
+        copies.filter { $0.identityOfPrimary != nil }.orderedGroups(by: \.identityOfPrimary).map(\.members[0])
     }
 
     private static func name(of server: Endpoint, among servers: any ReplicatedServers, under plan: PlannedTrial)

@@ -41,6 +41,9 @@ struct OwnPostgreSQL {
         "psql -XqAt -v ON_ERROR_STOP=1 -h 127.0.0.1 -p \(port) -U ann \(database)"
     }
 
+    /// Stops a server at once.
+    var stopCommand: String { "kill -QUIT $(head -n 1 \(own.folder.path)/\(port)/postmaster.pid)" }
+
     func write(_ text: String, to name: String) throws {
         try text.write(to: own.folder.appendingPathComponent(name), atomically: true, encoding: .utf8)
     }

@@ -20,6 +20,24 @@ struct RunningReplicaTests {
         try await own.shell("until redis-cli -p \(replica) info | grep -q link_status:up; do sleep 0.05; done")
     }
 
+    /// The ports of three primaries, and then those of their replicas.
+    private func startCluster(in own: OwnServers) async throws -> [UInt16] {
+        var ports: [UInt16] = []
+        for number in 0..<6 {
+            let cluster =
+                "--cluster-enabled yes --cluster-config-file \(number).conf --cluster-port \(try own.port())"
+            ports.append(try await own.redis(cluster + " --repl-diskless-sync-delay 0 --replica-read-only no"))
+        }
+        let addresses = ports.map { "127.0.0.1:\($0)" }
+        try await own.shell(
+            "redis-cli --cluster create \(addresses.joined(separator: " ")) --cluster-replicas 1 --cluster-yes")
+        for port in ports {
+            try await own.shell("until redis-cli -p \(port) cluster info | grep -q state:ok; do sleep 0.1; done")
+        }
+        for replica in ports[3...] { try await awaitLink(of: replica, in: own) }
+        return ports
+    }
+
     @Test(
         "a replica of Redis must keep what the load doesn't overwrite, and follow under locks", .needs("redis-server"),
         arguments: Tier.sample(
@@ -67,24 +85,12 @@ struct RunningReplicaTests {
             .map { ("redis", $0, $1) } + [("redis-server-lock", "config set masterauth wrong", "had no link")])
     func cluster(system: String, command: String, cause: String) async throws {
         try await OwnServers.with { own in
-            var ports: [UInt16] = []
-            for number in 0..<6 {
-                let cluster =
-                    "--cluster-enabled yes --cluster-config-file \(number).conf --cluster-port \(try own.port())"
-                ports.append(try await own.redis(cluster + " --repl-diskless-sync-delay 0 --replica-read-only no"))
-            }
-            let addresses = ports.map { "127.0.0.1:\($0)" }
-            try await own.shell(
-                "redis-cli --cluster create \(addresses.joined(separator: " ")) --cluster-replicas 1 --cluster-yes")
-            for port in ports {
-                try await own.shell("until redis-cli -p \(port) cluster info | grep -q state:ok; do sleep 0.1; done")
-            }
-            for replica in ports[3...] { try await awaitLink(of: replica, in: own) }
+            let ports = try await startCluster(in: own)
             let commands = [command] + (system == "redis" ? [] : ["client kill type master"])
             let drill = ports[3...].flatMap { port in commands.map { "redis-cli -p \(port) \($0)" } }.joined(
                 separator: "; ")
             let run = try await RealRun(
-                "\(system) --connect redis://\(addresses[0]) \(Self.flags) --fault '1s run: \(drill)'")
+                "\(system) --connect redis://127.0.0.1:\(ports[0]) \(Self.flags) --fault '1s run: \(drill)'")
             let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
             let isCaught = verdict.reason?.contains(cause) == true
             #expect(cause.isEmpty ? verdict.isCorrect : isCaught, "\(run.result.testDescription)")
@@ -118,16 +124,62 @@ struct RunningReplicaTests {
         }
     }
 
+    @Test(
+        "a standby with a forked log doesn't follow, even if the user can't see its receiver", .needs("postgresql"),
+        .enabled(if: Tier.isAll), arguments: ["ann", "plain"], [true, false])
+    func forkedLog(user: String, isForked: Bool) async throws {
+        try await OwnServers.with { own in
+            let primary = try await OwnPostgreSQL(own)
+            try await primary.run("CREATE ROLE plain LOGIN")
+            let heir = try await OwnPostgreSQL(own, settings: ["wal_keep_size=64MB"], following: primary)
+            let standby = try await OwnPostgreSQL(own, following: primary)
+            let promotion = "\(heir.psql()) -c 'SELECT pg_promote()'"
+            let script = """
+                \(isForked ? promotion : "")
+                \(primary.psql()) -c 'CREATE TABLE late ()'
+                until \(standby.psql()) -c 'TABLE late'; do sleep 0.05; done
+                \(primary.stopCommand)
+                \(isForked ? "" : promotion)
+                \(standby.psql()) -c "ALTER SYSTEM SET primary_conninfo = 'host=127.0.0.1 port=\(heir.port) user=ann'"
+                \(standby.psql()) -c 'SELECT pg_reload_conf()'
+                """
+            try primary.write(script, to: "drill")
+            let hosts = [primary, heir, standby].map { "127.0.0.1:\($0.port)" }.joined(separator: ",")
+            try await drill(
+                "postgresql-lock --connect postgresql://\(user)@\(hosts)/postgres",
+                command: "sh \(own.folder.path)/drill", harming: isForked ? standby.port : nil)
+        }
+    }
+
+    @Test("a pooler and the primary behind it are one server", .needs("pgbouncer"), .enabled(if: Tier.isAll))
+    func repointedPooler() async throws {
+        try await OwnServers.with { own in
+            let primary = try await OwnPostgreSQL(own)
+            let standby = try await OwnPostgreSQL(own, following: primary)
+            let pooler = try await OwnPostgreSQL(
+                pooling: primary, mode: "session", settings: ["admin_users=ann", "server_login_retry=1"])
+            let script = """
+                sed -i s/port=\(primary.port)/port=\(standby.port)/ \(own.folder.path)/\(pooler.port).ini
+                \(primary.stopCommand)
+                \(standby.psql()) -c 'SELECT pg_promote()'
+                \(pooler.psql(database: "pgbouncer")) -c RELOAD
+                """
+            try primary.write(script, to: "drill")
+            try await drill(
+                "postgresql-lock --connect postgresql://ann@127.0.0.1:\(pooler.port),127.0.0.1:\(standby.port)/postgres",
+                command: "sh \(own.folder.path)/drill", harming: nil)
+        }
+    }
+
     @Test("a standby that is down behind a pooler isn't compared", .needs("pgbouncer"), .enabled(if: Tier.isAll))
     func pooler() async throws {
         try await OwnServers.with { own in
             let primary = try await OwnPostgreSQL(own)
             let standby = try await OwnPostgreSQL(own, following: primary)
             let pooler = try await OwnPostgreSQL(pooling: standby, mode: "session", settings: [])
-            let stop = "kill -QUIT $(head -n 1 \(own.folder.path)/\(standby.port)/postmaster.pid)"
             try await drill(
                 "--connect postgresql://ann@127.0.0.1:\(primary.port),127.0.0.1:\(pooler.port)/postgres",
-                command: stop, harming: nil)
+                command: standby.stopCommand, harming: nil)
         }
     }
 
