@@ -209,7 +209,7 @@ extension RedisNodes {
     }
 
     /// The server that says now that it is the primary; nil unless there is exactly one.
-    private func onlyPrimary(_ control: Control) -> RedisNode? {
+    func onlyPrimary(_ control: Control) -> RedisNode? {
         let answers: [Result<RESPValue, Failure>] = control.askEach(Array(endpoints.indices), within: .seconds(1)) {
             [self] server, _, call in
             control.kept("role \(server)") { route($0, to: node(server), for: purpose(ofAsking: node(server))) }

@@ -67,6 +67,15 @@ extension RedisNodes {
         if !former.isSubset(of: holders.map(\.endpoint.address)) { hasFailedOver.set(true) }
     }
 
+    /// Explains the outage after a drill has promoted a plain replica.
+    func noteOnUnfollowedFailover(_ control: Control) -> String? {
+        guard plan.hasCommands, mayFailOverUnfollowed, !topology.value.isSpread else { return nil }
+        let former = holders[0].endpoint.address
+        guard let primary = onlyPrimary(control)?.endpoint.address, primary != former else { return nil }
+        return "\(primary) is the primary now, but the load stayed with \(former), as a plain client does; "
+            + "to follow a failover, connect to Sentinels or to a proxy"
+    }
+
     func redirectClients(_ control: Control) {
         guard topology.value.mode == .sentinel, let view = try? agreement(control) else { return }
         notingFailover { topology.update { $0.map = view.map } }

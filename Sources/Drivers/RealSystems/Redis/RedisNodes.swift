@@ -236,17 +236,27 @@ final class RedisNodes: ServerGroup {
         if found.mode == .cluster { found.guides = endpoints.indices.map(node) }
         topology.set(found)
         if !found.guides.isEmpty { try askForPrimaries(control) }
+        guard found.mode == .cluster else { return }
+        // A fault may hit all the given nodes, and the others still know the map.
+        let others = holders.filter { node in !endpoints.contains { $0.address == node.endpoint.address } }
+        topology.update { $0.guides += others }
     }
 
     /// Takes the primaries from the first guide that answers.
     func askForPrimaries(_ control: Control) throws {
         let found = topology.value
-        let map: RedisMap = try control.askAny(of: self) { place in
-            try control.ask(place) { seat, call in
-                self.askForMap(found, self.route(seat, toGuides: [found.guides[place]]), call, then: call.answer)
+        var failures: [any Error] = []
+        for guide in found.guides {
+            do {
+                let map: RedisMap = try control.ask(guide.server) { seat, call in
+                    self.askForMap(found, self.route(seat, toGuides: [guide]), call, then: call.answer)
+                }
+                return topology.update { $0.map = map }
+            } catch {
+                failures.append(error)
             }
         }
-        topology.update { $0.map = map }
+        if let failure = failures.first { throw failure }
     }
 
     /// Finds out what running servers are.
@@ -272,7 +282,7 @@ final class RedisNodes: ServerGroup {
         }
         if found.mode == .sentinel {
             found.guides = endpoints.indices.map(node)
-            found.name = try found.name ?? onlyPrimary(control)
+            found.name = try found.name ?? onlyWatchedName(control)
         } else if found.mode == .single, found.isSpread {
             guard primaries.count == all.count else {
                 throw DeploymentError(
@@ -290,7 +300,7 @@ final class RedisNodes: ServerGroup {
         }
     }
 
-    private func onlyPrimary(_ control: Control) throws -> String {
+    private func onlyWatchedName(_ control: Control) throws -> String {
         guard case .array(let primaries) = try ask(["SENTINEL", "MASTERS"], of: node(0), control) else {
             throw DeploymentError(
                 "the Sentinel doesn't list its primaries for this login; name one, as in "
@@ -346,6 +356,7 @@ final class RedisNodes: ServerGroup {
             seen.blindSpots.append(doubt)
         }
         if hasFailedOver.value, plan.faults.isEmpty { seen.notes.append("a primary was replaced during the trial") }
+        if let note = noteOnUnfollowedFailover(control) { seen.notes.append(note) }
         guard !plan.faults.isEmpty || hasFailedOver.value else { return seen }
         let isReplicated = seen.hasAsynchronousReplicas == true
         let lacksLog = !hasLog.value && plan.durability == .memory && (plan.setsDurability || !plan.isUsersOwn)

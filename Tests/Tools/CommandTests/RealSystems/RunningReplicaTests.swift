@@ -98,6 +98,41 @@ struct RunningReplicaTests {
     }
 
     @Test(
+        "the load follows a Redis Cluster's failover, even if the one given node is gone", .needs("redis-server"),
+        .enabled(if: Tier.isAll))
+    func lostAddress() async throws {
+        try await OwnServers.with { own in
+            let ports = try await startCluster(in: own)
+            let replicas = ports[3...].map(String.init).joined(separator: " ")
+            let script = """
+                redis-cli -p \(ports[0]) shutdown nosave
+                for port in \(replicas); do
+                    redis-cli -p $port info | grep -q master_port:\(ports[0]) && redis-cli -p $port cluster failover takeover
+                done; true
+                """
+            try script.write(to: own.folder.appendingPathComponent("drill"), atomically: true, encoding: .utf8)
+            try await drill(
+                "redis --mix get --connect redis://127.0.0.1:\(ports[0])", command: "sh \(own.folder.path)/drill",
+                harming: nil)
+        }
+    }
+
+    @Test(
+        "a warning says that the load doesn't follow a plain replica", .needs("redis-server"), .enabled(if: Tier.isAll))
+    func plainFailover() async throws {
+        try await OwnServers.with { own in
+            let primary = try await own.redis()
+            let replica = try await own.redis("--replicaof 127.0.0.1 \(primary)")
+            try await awaitLink(of: replica, in: own)
+            let run = try await RealRun(
+                "redis-server-lock --connect redis://127.0.0.1:\(primary),127.0.0.1:\(replica) \(Self.flags) "
+                    + "--lease 1s --timeout 1s --fault '1s run: redis-cli -p \(primary) failover'")
+            let text = run.result.testDescription
+            #expect(text.contains(":\(replica) is the primary now") && run.result.status != 0, "\(text)")
+        }
+    }
+
+    @Test(
         "a standby of PostgreSQL must replay the load", .needs("postgresql"), .enabled(if: Tier.isAll),
         arguments: [true, false], ["postgresql", "postgresql-lock", "postgresql --mix get"])
     func standby(isStopped: Bool, system: String) async throws {
