@@ -37,6 +37,7 @@ extension PostgreSQLServers {
         }
         var digest = schema == .locks ? DataDigest(server: endpoint) : digestOfTable(on: server, control)
         guard let answers = try? run(Self.stateQuery, on: server, control), answers.count == 3 else { return digest }
+        digest.hasToldRole = true
         digest.lapse = Self.lapses[answers[0]]
         digest.position = answers[1]
         if answers[0] == "primary" { digest.identityOfPrimary = answers[2] }

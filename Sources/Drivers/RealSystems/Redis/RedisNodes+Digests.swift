@@ -37,6 +37,7 @@ extension RedisNodes {
             var found =
                 try keys.map { try digest(ofRunning: node, facts, keys: $0, control) }
                 ?? digest(ofPrivate: node, facts, control)
+            found.hasToldRole = facts["role"] != nil
             if Self.isUnlinked(facts) { found.lapse = "had no link to its primary" }
             if facts["role"] == "master" {
                 found.identityOfPrimary = facts["master_replid"] ?? "\(node.endpoint.address)"

@@ -13,6 +13,8 @@ struct DataDigest {
     var text = ""
     /// Why it shows none.
     var refusal: String?
+    /// Whether it has said that it is a primary or a replica. Otherwise the next three mean nothing.
+    var hasToldRole = false
     /// How it says that it doesn't follow its primary. Reads and locks leave no data that would show that.
     var lapse: String?
     /// Nil unless it is a primary. Two addresses may lead to one, and then have the same.
@@ -37,6 +39,8 @@ struct ReplicaComparison: Sendable {
     /// Replicas may still have to connect after a fault, and Sentinel is slow to depose a primary.
     private static let patienceAfterFaults = UInt64.seconds(60)
 
+    private static let hiddenRole = "didn't say whether it is a primary or follows one"
+
     /// The servers that had nothing against a read before the load.
     private var readable: Set<SocketAddress> = []
     /// Those of them that were a primary, or followed one.
@@ -60,7 +64,7 @@ struct ReplicaComparison: Sendable {
                 continue
             }
             readable.insert(digest.server.address)
-            if let lapse = digest.lapse {
+            if let lapse = digest.hasToldRole || digest.lacksData ? digest.lapse : Self.hiddenRole {
                 notes.append("before the load, \(name) \(lapse)")
             } else {
                 current.insert(digest.server.address)
@@ -106,6 +110,9 @@ struct ReplicaComparison: Sendable {
         for digest in digests where digest.lacksData || readable.contains(digest.server.address) {
             guard let refusal = digest.refusal else { continue }
             return "\(name(digest.server)) showed no data: \(Self.shown(refusal))"
+        }
+        if let silent = digests.first(where: { !$0.hasToldRole && current.contains($0.server.address) }) {
+            return "\(name(silent.server)) \(Self.hiddenRole)"
         }
         for (_, copies) in digests.filter({ $0.refusal == nil }).orderedGroups(by: \.shard) {
             // If none is current, the primary is down, and there is none to follow.

@@ -186,6 +186,33 @@ struct RunningReplicaTests {
         }
     }
 
+    @Test(
+        "a replica that no longer tells its role isn't taken to follow", .needs("redis-server"),
+        .enabled(if: Tier.isAll))
+    func hiddenRole() async throws {
+        try await OwnServers.with { own in
+            let primary = try await own.redis()
+            let replica = try await own.redis("--replicaof 127.0.0.1 \(primary)")
+            try await awaitLink(of: replica, in: own)
+            try await drill(
+                "redis-server-lock --connect 127.0.0.1:\(primary),127.0.0.1:\(replica)",
+                command: "redis-cli -p \(replica) acl setuser default -info", harming: replica, sign: "didn't say")
+        }
+    }
+
+    @Test("nor is a standby", .needs("postgresql"), .enabled(if: Tier.isAll))
+    func hiddenStandby() async throws {
+        try await OwnServers.with { own in
+            let primary = try await OwnPostgreSQL(own)
+            try await primary.run("CREATE ROLE plain LOGIN")
+            let standby = try await OwnPostgreSQL(own, following: primary)
+            try await drill(
+                "postgresql-lock --connect postgresql://plain@127.0.0.1:\(primary.port),127.0.0.1:\(standby.port)/postgres",
+                command: "\(primary.psql()) -c \"REVOKE ALL ON pg_stat_wal_receiver FROM PUBLIC\"",
+                harming: primary.port, sign: "didn't say")
+        }
+    }
+
     @Test("a pooler and the primary behind it are one server", .needs("pgbouncer"), .enabled(if: Tier.isAll))
     func repointedPooler() async throws {
         try await OwnServers.with { own in
