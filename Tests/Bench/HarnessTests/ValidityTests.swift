@@ -176,7 +176,10 @@ struct ValidityTests {
         #expect(!dead.isValid)
         let note = "errors: the system didn't recover within the window; nothing was answered in the last 1000 ms"
         #expect(dead.notes.contains { $0.hasPrefix(note) })
-        #expect(try afterFault(servedFor: 10, isLock: true).notes.contains { $0.contains("waiting out its lease") })
+        #expect(
+            try afterFault(servedFor: 10, isLock: true).notes.contains {
+                $0.hasPrefix(note) && $0.contains("waiting out its lease")
+            })
         #expect(try afterFault(servedFor: 20).isValid)
         #expect(try afterFault(servedFor: 10, isInterrupted: true).notes.contains { $0.contains("interrupted in an") })
     }

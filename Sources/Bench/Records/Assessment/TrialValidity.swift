@@ -158,8 +158,8 @@ enum TrialValidity {
         let (plan, lost) = (record.plan, record.arrivals.offered &- record.arrivals.completed)
         if plan.faults.contains(where: \.namesHolder) { return "the users still waited for locks at the end; \(fact)" }
         if plan.family == .locks, silence < plan.workload.leaseNanoseconds {
-            return "the window ended before a recovery; \(fact). A lock may be waiting out its lease, "
-                + "so try a longer --duration"
+            return "the system didn't recover within the window; \(fact). If a lock is waiting out its lease, "
+                + "a longer --duration helps"
         }
         if plan.isClosedLoop, silence < plan.timeoutNanoseconds, lost <= plan.clients * plan.inFlight {
             return "the users still waited at the end; \(fact). They may have waited for a silent member or a lost "
