@@ -101,6 +101,8 @@ extension StakedWrites {
         outage.ticks = 0
         // Those writes would disturb the next loss of power.
         if stage == .recovery, plan.losesPower { return }
+        // The node may catch up from a snapshot that ends with one of those keys. A change would hide its loss.
+        if stage == .recovery { outage.changes = [] }
         writeInOutage(outage.latest, stage, since: now)
     }
 
