@@ -29,13 +29,14 @@ extension PostgreSQLServers {
     /// Nil if the server is down.
     private func digest(on server: Int, _ control: Control) -> DataDigest? {
         let endpoint = endpoints[server]
+        var isDelayed = false
         switch outcome(of: Self.longDelayQuery, on: server, control) {
         case .failure(let failure): return DataDigest(server: endpoint, failure: failure)
-        case .success(.success(let rows)) where !rows.isEmpty:
-            return DataDigest(server: endpoint, refusal: "its recovery_min_apply_delay is above 30 s")
+        case .success(.success(let rows)): isDelayed = !rows.isEmpty
         case .success: break
         }
-        var digest = schema == .locks ? DataDigest(server: endpoint) : digestOfTable(on: server, control)
+        var digest = schema == .locks || isDelayed ? DataDigest(server: endpoint) : digestOfTable(on: server, control)
+        if isDelayed { digest.delay = "its recovery_min_apply_delay is above 30 s" }
         guard let answers = try? run(Self.stateQuery, on: server, control), answers.count == 3 else { return digest }
         digest.hasToldRole = true
         digest.lapse = Self.lapses[answers[0]]

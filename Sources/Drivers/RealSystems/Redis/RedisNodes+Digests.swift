@@ -44,7 +44,8 @@ extension RedisNodes {
             }
             return found
         } catch {
-            return DataDigest(server: node.endpoint, refusal: ServerLogin.shown("\(error)", login: login))
+            let refusal = ServerLogin.shown("\(error)", login: login)
+            return DataDigest(server: node.endpoint, refusal: refusal, isSpare: refusal == Self.lackOfSlots)
         }
     }
 
@@ -61,7 +62,7 @@ extension RedisNodes {
 
     /// A search would visit all keys of others. The heartbeat stands in for a load that leaves no keys.
     private var possibleKeys: [String] {
-        guard plan.family != .locks, plan.workload.mix.kinds != ["get"] else { return [heartbeat.text] }
+        guard plan.writesData else { return [heartbeat.text] }
         return KeyValueSource.possibleKeys(options: plan.workload, with: plan.extraWrites ?? [], sample: Self.mostKeys)
     }
 

@@ -13,6 +13,10 @@ struct DataDigest {
     var text = ""
     /// Why it shows none.
     var refusal: String?
+    /// Whether that refusal only says that it holds no share of the data.
+    var isSpare = false
+    /// The setting by which it applies changes so late that only its link can be checked.
+    var delay: String?
     /// Whether it has said that it is a primary or a replica. Otherwise the next three mean nothing.
     var hasToldRole = false
     /// How it says that it doesn't follow its primary. Reads and locks leave no data that would show that.
@@ -21,6 +25,8 @@ struct DataDigest {
     var identityOfPrimary: String?
     /// How far it is in the primary's log. A replica may stay connected to a log that it can't apply.
     var position: String?
+
+    var isDelayed: Bool { delay != nil }
 
     /// Whether the server says that it isn't up to date. Other refusals may be its normal state.
     var lacksData: Bool { ["LOADING ", "MASTERDOWN "].contains { refusal?.contains($0) == true } }
@@ -40,36 +46,57 @@ struct ReplicaComparison: Sendable {
     private static let patienceAfterFaults = UInt64.seconds(60)
 
     private static let hiddenRole = "didn't say whether it is a primary or follows one"
+    private static let advice = "; a pass needs that mended, or the server left out of --connect"
 
-    /// The servers that had nothing against a read before the load.
-    private var readable: Set<SocketAddress> = []
-    /// Those of them that were a primary, or followed one.
-    private var current: Set<SocketAddress> = []
-    /// Whether no two of them were primaries of the same data.
+    /// Whether a user's command may have left a replica up and useless.
+    private var followsCommands = false
+    /// The servers that may refuse reads after such a command.
+    private var unreadable: Set<SocketAddress> = []
+    /// Those that needn't say that they follow, since they didn't before the load.
+    private var unlinked: Set<SocketAddress> = []
+    /// Whether no two servers were primaries of the same data before the load.
     private var hadSinglePrimaries = false
-    /// Warnings that name the others.
+    /// Warnings that name the servers which couldn't be checked in full then.
     private(set) var notes: [String] = []
 
     init() {}
 
-    /// A user's command may leave a replica up and useless. So this notes before the load which ones can be read.
+    /// Notes the servers' state before a load with commands.
+    ///
+    /// In a drill, each server must give some sign of following: the load's writes, or else its own word.
     init(before plan: PlannedTrial, of servers: (any ReplicatedServers)?, _ control: Control) {
         guard let servers, plan.hasCommands else { return }
+        followsCommands = true
         let digests = servers.digests(control)
         hadSinglePrimaries = digests.orderedGroups(by: \.shard).allSatisfy { Self.primaries(in: $0.members).count < 2 }
+        let isDrill = plan.subject.sharesServers
         for digest in digests {
             let name = Self.name(of: digest.server, among: servers, under: plan)
             if let refusal = digest.refusal, !digest.lacksData {
-                notes.append("the data of \(name) can't be compared with that of the others: \(Self.shown(refusal))")
+                let isExcused = digest.isSpare || !isDrill
+                if isExcused { unreadable.insert(digest.server.address) }
+                notes.append(Self.note(onUncompared: name, Self.shown(refusal)) + (isExcused ? "" : Self.advice))
+                if isExcused || plan.writesData { unlinked.insert(digest.server.address) }
                 continue
             }
-            readable.insert(digest.server.address)
-            if let lapse = digest.hasToldRole || digest.lacksData ? digest.lapse : Self.hiddenRole {
-                notes.append("before the load, \(name) \(lapse)")
-            } else {
-                current.insert(digest.server.address)
-            }
+            if let delay = digest.delay { notes.append(Self.note(onUncompared: name, delay)) }
+            guard let lapse = digest.hasToldRole || digest.lacksData ? digest.lapse : Self.hiddenRole else { continue }
+            let isExcused = !isDrill || (plan.writesData && !digest.isDelayed)
+            if isExcused { unlinked.insert(digest.server.address) }
+            notes.append("before the load, \(name) \(lapse)" + (isExcused ? "" : Self.advice))
         }
+    }
+
+    private static func note(onUncompared name: String, _ cause: String) -> String {
+        "the data of \(name) can't be compared with that of the others: \(cause)"
+    }
+
+    private func mustAnswer(_ digest: DataDigest) -> Bool {
+        followsCommands && !unreadable.contains(digest.server.address)
+    }
+
+    private func mustFollow(_ digest: DataDigest) -> Bool {
+        followsCommands && !unlinked.contains(digest.server.address)
     }
 
     /// Says which servers still have different data after a time; nil as soon as none do.
@@ -107,20 +134,21 @@ struct ReplicaComparison: Sendable {
     private func difference(
         among digests: [DataDigest], since firstPositions: [SocketAddress: String], naming name: (Endpoint) -> String
     ) -> String? {
-        for digest in digests where digest.lacksData || readable.contains(digest.server.address) {
+        for digest in digests where digest.lacksData || mustAnswer(digest) {
             guard let refusal = digest.refusal else { continue }
             return "\(name(digest.server)) showed no data: \(Self.shown(refusal))"
         }
-        if let silent = digests.first(where: { !$0.hasToldRole && current.contains($0.server.address) }) {
+        if let silent = digests.first(where: { !$0.hasToldRole && mustFollow($0) }) {
             return "\(name(silent.server)) \(Self.hiddenRole)"
         }
         for (_, copies) in digests.filter({ $0.refusal == nil }).orderedGroups(by: \.shard) {
             // If none is current, the primary is down, and there is none to follow.
             let hasPrimary = copies.contains { $0.lapse == nil }
             let primaries = Self.primaries(in: copies)
-            for copy in copies where hasPrimary && current.contains(copy.server.address) {
+            for copy in copies where hasPrimary && mustFollow(copy) {
                 if let lapse = copy.lapse { return "\(name(copy.server)) \(lapse)" }
-                guard let position = copy.position, copy.identityOfPrimary == nil, !primaries.isEmpty else { continue }
+                guard let position = copy.position, copy.identityOfPrimary == nil else { continue }
+                guard !primaries.isEmpty, !copy.isDelayed else { continue }
                 // A primary that others write to is always ahead, so it is enough that the replica advances.
                 if position == firstPositions[copy.server.address],
                     !primaries.contains(where: { $0.position == position })
@@ -131,8 +159,9 @@ struct ReplicaComparison: Sendable {
             if hadSinglePrimaries, primaries.count > 1 {
                 return "\(name(primaries[0].server)) and \(name(primaries[1].server)) were both primaries"
             }
-            guard let other = copies.first(where: { $0.text != copies[0].text }) else { continue }
-            return "\(name(copies[0].server)) and \(name(other.server)) had different data"
+            let compared = copies.filter { !$0.isDelayed }
+            guard let other = compared.first(where: { $0.text != compared[0].text }) else { continue }
+            return "\(name(compared[0].server)) and \(name(other.server)) had different data"
         }
         return nil
     }
@@ -152,4 +181,9 @@ struct ReplicaComparison: Sendable {
     private static func shown(_ refusal: String) -> String {
         Printable.line(String(KnownSecrets.masked(refusal).prefix(200)))
     }
+}
+
+extension PlannedTrial {
+    /// Whether the load leaves data that a replica has only if it follows.
+    var writesData: Bool { family != .locks && !Set(workload.mix.kinds).isSubset(of: ["get", "bank-audit"]) }
 }

@@ -213,6 +213,41 @@ struct RunningReplicaTests {
         }
     }
 
+    @Test(
+        "a replica that never could be checked gets no pass, unless it shows the load's writes", .needs("redis-server"),
+        .enabled(if: Tier.isAll),
+        arguments: [
+            ("redis-server-lock", "-info", "didn't say"), ("redis", "-get", "showed no data"), ("redis", "-info", ""),
+        ])
+    func neverChecked(system: String, rule: String, sign: String) async throws {
+        try await OwnServers.with { own in
+            let primary = try await own.redis("--repl-diskless-sync-delay 0")
+            let replica = try await own.redis("--replicaof 127.0.0.1 \(primary)")
+            try await awaitLink(of: replica, in: own)
+            try await own.shell("redis-cli -p \(replica) acl setuser default \(rule)")
+            try await drill(
+                "\(system) --connect 127.0.0.1:\(primary),127.0.0.1:\(replica)", command: "true",
+                harming: sign.isEmpty ? nil : replica, sign: sign)
+        }
+    }
+
+    @Test(
+        "a standby that is delayed, or was paused from the start, must follow too", .needs("postgresql"),
+        .enabled(if: Tier.isAll), arguments: [true, false])
+    func uncomparedStandby(isDelayed: Bool) async throws {
+        try await OwnServers.with { own in
+            let primary = try await OwnPostgreSQL(own)
+            let settings = isDelayed ? ["recovery_min_apply_delay=1h"] : []
+            let standby = try await OwnPostgreSQL(own, settings: settings, following: primary)
+            let pause = "\(standby.psql()) -c \"SELECT pg_wal_replay_pause()\""
+            if !isDelayed { try await own.shell(pause) }
+            let hosts = "127.0.0.1:\(primary.port),127.0.0.1:\(standby.port)"
+            try await drill(
+                "\(isDelayed ? "postgresql" : "postgresql-lock") --connect postgresql://ann@\(hosts)/postgres",
+                command: isDelayed ? pause : "true", harming: standby.port, sign: "had paused its replay")
+        }
+    }
+
     @Test("a pooler and the primary behind it are one server", .needs("pgbouncer"), .enabled(if: Tier.isAll))
     func repointedPooler() async throws {
         try await OwnServers.with { own in
