@@ -31,6 +31,8 @@ public struct LockPromise: ServicePromise {
     public var isFenced: Bool
     /// Whether a lock that is lost with its connection also ends with its lease.
     package var hasLeases = true
+    /// Whether a client renews all its locks for as long as it runs.
+    package var isKeptAlive = false
 
     /// Creates a promise.
     public init(exclusion: Exclusion, order: Order, isFenced: Bool) {

@@ -144,4 +144,9 @@ extension LockSource: LockStakingSource {
     package static func outlastsConnections(_ promise: any ServicePromise) -> Bool {
         (promise as? LockPromise)?.exclusion != .whileConnected
     }
+
+    package static func endsWithLease(_ promise: any ServicePromise) -> Bool {
+        guard let promise = promise as? LockPromise else { return false }
+        return promise.exclusion == .withinLeases && !promise.isKeptAlive
+    }
 }

@@ -30,6 +30,7 @@ extension Plan {
     }
 
     private var wordsOfRepeat: String {
+        guard trials.contains(where: \.isFromFile) else { return "" }
         if trials.contains(where: { $0.isDrill && $0.drillCheck != nil }) {
             return " and, for a fenced lock, to run your commands up to twice more"
         }
@@ -37,7 +38,7 @@ extension Plan {
     }
 
     private var testsLocksLater: Bool {
-        trials.contains { $0.isFromFile && $0.family == .locks && $0.faults.contains(where: \.threatensState) }
+        trials.contains { $0.stakesLocks && ($0.isFromFile || $0.subject.sharesServers) }
     }
 
     /// The settings without a column of their own that a flag gives, or in which trials differ.

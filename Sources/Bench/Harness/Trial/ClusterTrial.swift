@@ -289,8 +289,10 @@ extension ClusterTrial {
         let end = plan.hasCommands ? min(windowEnd, seen.windowStart + seen.measured.windowNanoseconds) : windowEnd
         seen.load?.overtimeNanoseconds = MonotonicClock.now() - end
         if waiting { repeatLosses() }
+        let warningOfLeases = waiting ? testLeases() : nil
         load.finish(insisting: waiting && seen.needsFinalReads, environment.interruption)
-        let status = load.status()
+        var status = load.status()
+        status.warningOfUntested = status.warningOfUntested ?? warningOfLeases
         if let warning = status.warningOfLateTries {
             seen.notes.append(warning)
             environment.interruption.warn(warning)

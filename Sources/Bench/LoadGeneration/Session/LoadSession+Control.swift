@@ -60,18 +60,25 @@ extension LoadSession {
             }
             epilogueDeadline = now + (isInterrupted ? Interruption.graceNanoseconds : limit)
             enter(.epilogue, now)
-            endRecoveryTest { [unowned self] in settleLateRelease() }
+            endRecoveryTest { [unowned self] in closeAbandonedLocks() }
         }
     }
 
-    private func settleLateRelease() {
-        guard let lateRelease else { return settleStakes() }
-        lateRelease.settle(at: MonotonicClock.now()) { [unowned self] in settleStakes() }
+    private func closeAbandonedLocks() {
+        let goOn = { [unowned self] in settleAll { [unowned self] in readUsersWrites() } }
+        guard let abandonedLocks else { return goOn() }
+        abandonedLocks.close(then: goOn)
     }
 
-    private func settleStakes() {
-        guard let stakes else { return readUsersWrites() }
-        stakes.settle(at: MonotonicClock.now()) { [unowned self] in readUsersWrites() }
+    /// Tests all that is still at stake.
+    func settleAll(then done: @escaping () -> Void) {
+        guard let lateRelease else { return settleStakes(then: done) }
+        lateRelease.settle(at: MonotonicClock.now()) { [unowned self] in settleStakes(then: done) }
+    }
+
+    private func settleStakes(then done: @escaping () -> Void) {
+        guard let stakes else { return done() }
+        stakes.settle(at: MonotonicClock.now(), then: done)
     }
 
     /// These reads are few, and may show a lost write even if the verdict doesn't depend on them.

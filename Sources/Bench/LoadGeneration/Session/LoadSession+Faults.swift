@@ -36,6 +36,7 @@ extension LoadSession {
             load.recorder.availability?.beginPeriod(since: fault, at: MonotonicClock.now())
             noteStrike(nil)
             stakes?.noteCommand(at: MonotonicClock.now())
+            abandonedLocks?.beginSeries(at: MonotonicClock.now())
         }
     }
 

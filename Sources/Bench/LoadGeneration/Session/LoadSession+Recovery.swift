@@ -1,6 +1,6 @@
 import Measurement
 
-/// The test of what the servers have recovered after a loss of power.
+/// A test of what the servers have recovered, while the load is at rest.
 struct RecoveryTest {
     var isRunning = false
     var visits: Visits?
@@ -31,6 +31,21 @@ extension LoadSession {
         first.run(at: MonotonicClock.now()) { [unowned self] areServed in
             if !areServed { recovery.hasStuckKey = true }
             visit(all.dropFirst())
+        }
+    }
+
+    /// Lets rivals ask for the ``AbandonedLocks``, once no other lock is held. The load must be at rest.
+    package func testLeases(within patience: UInt64) {
+        loop.perform { [self] in
+            guard let abandonedLocks else { return }
+            recovery.isRunning = true
+            abandonedLocks.beginTest(at: MonotonicClock.now())
+            settleAll { [unowned self] in
+                abandonedLocks.awaitLeases(at: MonotonicClock.now(), patience: patience) { [unowned self] visits in
+                    recovery.visits = visits
+                    visits.run(at: MonotonicClock.now()) { [unowned self] _ in visit([]) }
+                }
+            }
         }
     }
 

@@ -27,6 +27,8 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
     var stakes: (any Stakes)?
     /// Nil unless a fault pauses the holder of a user's own lock.
     var lateRelease: LateRelease?
+    /// Nil unless a real system's leases are at stake.
+    var abandonedLocks: AbandonedLocks?
     /// Nil unless the trial repeats faults while no lock is held.
     var lockProbe: LockProbe?
     /// Nil unless all nodes are about to lose power.
@@ -135,6 +137,7 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
         lateness.longest = max(lateness.longest, now - start)
         lateness.inWindows += min(turn.windowNanoseconds, now - min(now, load.recorder.windowStart))
         enter(.warmUp, now)
+        abandonedLocks?.leadUp(at: now, windowStart: load.recorder.windowStart)
         stakes?.placeAtStart(at: now, windowStart: load.recorder.windowStart)
     }
 

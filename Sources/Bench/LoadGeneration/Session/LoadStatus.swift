@@ -59,6 +59,7 @@ package struct LoadStatus: Sendable, Codable {
     package var heldAcross: Set<Int>?
     /// See ``Stakes/hasLapsed``.
     package var hasLapsedStakes = false
+    package var abandonedLocks: AbandonedLockTally?
     /// See ``LockProbe/isServed``.
     package var isProbeServed: Bool?
     package var divergence: String?
@@ -97,6 +98,7 @@ package struct LoadStatus: Sendable, Codable {
         isServing = isServing || other.isServing
         heldAcross = heldAcross ?? other.heldAcross
         hasLapsedStakes = hasLapsedStakes || other.hasLapsedStakes
+        abandonedLocks = abandonedLocks ?? other.abandonedLocks
         isProbeServed = isProbeServed ?? other.isProbeServed
         divergence = divergence ?? other.divergence
         unreadNodes.formUnion(other.unreadNodes)
@@ -171,7 +173,8 @@ extension LoadSession {
             drainingUsers: drainingUsers,
             blackoutProgress: blackout?.progress, blackoutKind: blackout?.kind, blackoutWrites: blackoutWrites,
             heldAcross: stakes?.heldAcross, hasLapsedStakes: stakes?.hasLapsed == true,
-            isProbeServed: lockProbe?.isServed, divergence: divergence, unreadNodes: unreadNodes,
+            abandonedLocks: abandonedLocks?.tally, isProbeServed: lockProbe?.isServed, divergence: divergence,
+            unreadNodes: unreadNodes,
             overtime: recorder.overtime ?? [:],
             isServing: recorder.availability?.isServing == true,
             plansSecondTries: phase == .rest && sendsSecondTries && service.doubtingJudge != nil,

@@ -144,6 +144,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         if releasesLate { session.lateRelease = side?.makeLateRelease() }
         if plan.isQuietRepeat { session.lockProbe = side?.makeLockProbe() }
         if isThreatened { session.stakes = side?.makeStakes(promise: promise) }
+        if plan.abandonsLocks { session.abandonedLocks = side?.makeAbandonedLocks(promise: promise) }
         session.leadUp = PowerLossLeadUp(plan)
         stakedWrites = session.stakes as? StakedWrites<Operation>
         return session

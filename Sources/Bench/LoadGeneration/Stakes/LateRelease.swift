@@ -7,6 +7,7 @@ import ProtocolKit
 final class LateRelease {
     /// Its users follow those of the staked locks and of the visits.
     private static let firstUser = StakedLock.users + Visits.mostUsers
+    static let users = firstUser..<firstUser + 3
 
     private let lease: UInt64
     private let requests: StakedLock.Requests

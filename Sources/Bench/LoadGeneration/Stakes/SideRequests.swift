@@ -93,8 +93,20 @@ final class SideRequests<ProvidedService: Service> {
         return LockProbe(lockRequests(from: source))
     }
 
-    private func lockRequests(from source: any LockStakingSource.Type) -> StakedLock.Requests {
-        let options = session.plan.workload
+    /// Nil unless the service has locks that end with their leases.
+    @inline(never) @_semantics("optimize.sil.specialize.generic.never")
+    func makeAbandonedLocks(promise: any ServicePromise) -> AbandonedLocks? {
+        guard let source = ProvidedService.Source.self as? any LockStakingSource.Type,
+            source.endsWithLease(promise)
+        else { return nil }
+        let plan = session.plan
+        let rivals = plan.isFromFile ? Array(0..<min(plan.nodes, session.share.clients.count)) : [0]
+        return AbandonedLocks(plan, rivals: rivals) { [self] in lockRequests(from: source, lease: $0) }
+    }
+
+    private func lockRequests(from source: any LockStakingSource.Type, lease: UInt64? = nil) -> StakedLock.Requests {
+        var options = session.plan.workload
+        options.leaseNanoseconds = lease ?? options.leaseNanoseconds
         return StakedLock.Requests(
             newLock: { [self] in
                 nextLock &+= 1

@@ -20,9 +20,10 @@ struct Evidence {
         let gaps = [
             doubt(aboutMalformedAnswers: load.malformedAnswers), stoppedNode, unreadWrites(load), blindSpot, lostNode,
             uncheckedFaults, missedFault, failedQuietRepeat, failedLoss(load), idlePowerLoss(load, servers),
-            unansweredKind(load), longLease(load), unfreedLock(load), lostService, unstakedFault(load),
+            unansweredKind(load), longLease(load), unfreedLock(load), lostService, endlessLease(load),
+            unstakedFault(load),
             unstakedLoss(load), load.divergence, unreadReplica(load, servers), stuckKey(load), shortLease(load),
-            missingRivals(load, servers),
+            untestedLeases(load), missingRivals(load, servers),
             unrepeatedDrill, unstakedAccounts,
         ]
         return gaps.compactMap(\.self).first
@@ -32,7 +33,7 @@ struct Evidence {
     var standstill: String? {
         guard let load = block.load, !load.isShortOfNodes, !block.faults.isEmpty else { return nil }
         let lacksReads = load.finalReads == .unanswered && block.needsFinalReads
-        return block.servers?.absence ?? lostService ?? lostLaterService(load) ?? stuckKey(load)
+        return block.servers?.absence ?? lostService ?? lostLaterService(load) ?? endlessLease(load) ?? stuckKey(load)
             ?? (lacksReads ? "reads after the faults stayed unanswered" : nil)
     }
 
@@ -56,6 +57,17 @@ struct Evidence {
         guard load.lacksRewrites else { return nil }
         let isLock = record.plan.family == .locks
         return isLock ? "a lock was never granted again after the faults" : "some keys took no write after the faults"
+    }
+
+    private func endlessLease(_ load: LoadObservation) -> String? {
+        guard load.abandonedLocks?.hasHeldLock == true else { return nil }
+        let time = DurationText.write(record.plan.patienceWithAbandonedLocks)
+        return "after the faults, a lock that its holder never released was still held \(time) after its lease"
+    }
+
+    private func untestedLeases(_ load: LoadObservation) -> String? {
+        guard let tally = load.abandonedLocks, tally.early == 0 || tally.late == 0 else { return nil }
+        return "no lock was granted \(tally.early == 0 ? "before" : "after") the faults to test that its lease ends"
     }
 
     /// The servers were never struck, so a lock's lasting holder explains the outage.

@@ -100,6 +100,8 @@ package struct LoadObservation: Sendable {
     package var heldAcross: Set<Int>?
     /// Whether every staked lease ended in the outage after a kill or a user's command.
     package var hasLapsedStakes = false
+    /// Nil unless rivals have asked for those locks.
+    package var abandonedLocks: AbandonedLockTally?
     package var finalReads = FinalReads.unanswered
     /// Whether a key took no write, or a lock wasn't granted, when each was tried once more after the faults.
     package var lacksRewrites = false

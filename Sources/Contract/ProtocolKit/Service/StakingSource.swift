@@ -84,6 +84,9 @@ package protocol LockStakingSource: OperationSource {
 
     /// Whether a lock must stay held although its holder has lost the connection.
     static func outlastsConnections(_ promise: any ServicePromise) -> Bool
+
+    /// Whether a lock that isn't released must become free after its lease, although its client still runs.
+    static func endsWithLease(_ promise: any ServicePromise) -> Bool
 }
 
 /// The source of a load that can write each of its keys once more after faults.

@@ -87,7 +87,8 @@ final class LeasedLocks<Requests: LockSessionRequests> {
                     return call.fail(
                         .malformed("a session of \(seconds) s was asked for, and one of \(granted) s given"))
                 }
-                notes.sessionNanoseconds = .seconds(granted)
+                // A staked lock may have a shorter lease than the load's.
+                notes.sessionNanoseconds = max(notes.sessionNanoseconds ?? 0, .seconds(granted))
                 notes.note(session: "\(id)")
                 let opened = Session(id, life: .seconds(granted), since: now)
                 self.session = opened

@@ -51,6 +51,14 @@ extension DescribedServers {
         }
     }
 
+    var replaceAdapters: (() -> Void)? {
+        guard system.hasAdapters else { return nil }
+        return { [self] in
+            let patience = Patience(nanoseconds: system.file.startNanoseconds) { [request] in request.isCancelled }
+            adapters.value?.replaceAll(within: patience)
+        }
+    }
+
     /// Lets the adapters of all clients run again, for the requests after the load.
     func reviveAdapters() {
         guard let adapters = adapters.value, request.plan.strikesClients else { return }

@@ -1,6 +1,7 @@
 import ProtocolKit
 import Glibc
 import Deployments
+import LoopbackRuntime
 import Measurement
 import Records
 
@@ -69,6 +70,17 @@ final class Adapters: @unchecked Sendable {  // only the trial's thread uses the
         case .restart: groups[place] = try groups[place] ?? start(place)
         case .clockSkew, .clockJump: throw DeploymentError("the clock of an adapter can't be moved")
         }
+    }
+
+    /// Kills all, and starts new ones. One that doesn't get ready stays down, since its node may be.
+    func replaceAll(within patience: Patience) {
+        for place in groups.indices { groups[place] = nil }
+        for place in groups.indices { groups[place] = try? start(place) }
+        let isStarting = { [self] (place: Int) in
+            groups[place].map { $0.status == nil } == true && !network.isReady(place)
+        }
+        while groups.indices.contains(where: isStarting), !patience.isOver { Pause.milliseconds(10) }
+        for place in groups.indices where !network.isReady(place) { groups[place] = nil }
     }
 
     /// The variable with an adapter's place.

@@ -36,7 +36,11 @@ extension LockRecipeSystem {
 
     /// A hold lasts as long as its client's session, and at least its lease. Locks are granted in the order in which
     /// the store created the clients' nodes or keys, which is also that of the tokens.
-    public var promise: LockPromise { LockPromise(exclusion: .withinLeases, order: .arrival, isFenced: true) }
+    public var promise: LockPromise {
+        var promise = LockPromise(exclusion: .withinLeases, order: .arrival, isFenced: true)
+        promise.isKeptAlive = true
+        return promise
+    }
 
     /// The operations that the recipe supports.
     public static var operationKinds: [String] { ["acquire", "release", "fenced-write"] }

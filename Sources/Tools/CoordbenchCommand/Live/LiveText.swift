@@ -29,7 +29,7 @@ enum LiveText {
     static func line(of moment: LiveMoment, width: Int) -> String {
         let window = moment.trial.windowNanoseconds
         // Further losses of power follow the window, and their number isn't known. A lease may have to run out.
-        let waitsForLease = moment.trial.family == .locks && moment.trial.testsWholeLease
+        let waitsForLease = moment.trial.stakesLocks
         let isOpenEnded = moment.progress?.stage == .judging && (moment.trial.losesPower || waitsForLease)
         var parts: [Part] = []
         if let progress = moment.progress {

@@ -13,11 +13,16 @@ $WAY says what a restarted node lacks of the rows that it had applied:
 - head: the same, but only those of the first 80 ms.
 - gap: nothing, but it skips the rows of the 300 ms that it takes to start.
 - deaf-gap: the same for 600 ms, but only those that change a key.
+- endless: the ends of its leases.
+- timeless: nothing, but no lease ends that it grants from then on.
 - slow: nothing, but each node takes 50 ms for a request.
+
+A lease is a number of milliseconds, `none`, or `process-PID` for as long as that process runs.
 """
 
 import fcntl
 import json
+import math
 import os
 import re
 import threading
@@ -40,6 +45,8 @@ if way == "recent":
 if way == "old":
     rows = [row for row in rows if row[0] >= rows[-1][0] - 1]
 data = {key: value for _, key, value in rows}
+if way == "endless":
+    data = {key: hold and (hold[0], math.inf) for key, hold in data.items()}
 if way == "one" and rows:
     del data[[key for key in data if re.search(r"k[1-9]\d{3,5}$", key)][-1]]
 if way in ("missed", "deaf", "merge", "head", "gap", "deaf-gap") and rows:
@@ -101,9 +108,12 @@ def take_or_release(key, owner, lease_ms):
     holder, end = data.get(key) or (None, 0)
     if lease_ms == "0":
         return ({key: None}, (200, "")) if holder == owner else ({}, (409, ""))
-    if end > time.time():
+    if os.path.exists(end) if isinstance(end, str) else end > time.time():
         return {}, (409, "")
-    return {key: (owner, time.time() + int(lease_ms) / 1000)}, (200, "")
+    if lease_ms.startswith("process-"):
+        return {key: (owner, f"/proc/{lease_ms.removeprefix('process-')}/cwd")}, (200, "")
+    is_endless = lease_ms == "none" or (way == "timeless" and rows)
+    return {key: (owner, math.inf if is_endless else time.time() + int(lease_ms) / 1000)}, (200, "")
 
 
 def apply(key, body):

@@ -1,0 +1,176 @@
+import Measurement
+import ProtocolKit
+import Records
+
+/// Locks that a real system grants before faults and after them, and that their holders never release.
+///
+/// A server may restore a lock without its lease, or stop ending leases. All other holders release, which hides that.
+final class AbandonedLocks {
+    private struct Lock {
+        let number: UInt16
+        let leaseEnd: UInt64
+        let release: StakedLock.Release
+        let isFromBeforeTest: Bool
+        /// The client that asks for it. A grant through another node could repair this client's node.
+        var rival: Int
+        var isFreed = false
+    }
+
+    /// How many each rival gets before the test. A holder may keep a connection.
+    private static let most = 64
+    /// Each holder is a user of its own, since a user's next request may keep its session alive.
+    private static let firstHolder = LateRelease.users.upperBound
+    private static let lastLease = UInt64.seconds(1)
+    private static let retryNanoseconds = UInt64.milliseconds(100)
+    private static let lookNanoseconds = UInt64.milliseconds(5)
+
+    private let plan: PlannedTrial
+    private let requests: StakedLock.Requests
+    private let requestsWithLease: (UInt64) -> StakedLock.Requests
+    private let rivals: [Int]
+    private let lease: UInt64
+    private var locks: [Lock] = []
+    private var holders = 0
+    private var takings = 0
+    private var hasLeadUp = false
+    /// The latest start of a series of locks; nil if there is none.
+    private var seriesStart: UInt64?
+    private var isTested = false
+    private var isClosed = false
+
+    /// - Parameters:
+    ///   - rivals: a client for each node that must end the leases.
+    ///   - requestsWithLease: gives the requests for locks with a lease.
+    init(_ plan: PlannedTrial, rivals: [Int], requestsWithLease: @escaping (UInt64) -> StakedLock.Requests) {
+        self.plan = plan
+        self.rivals = rivals
+        self.requestsWithLease = requestsWithLease
+        requests = requestsWithLease(plan.workload.leaseNanoseconds)
+        lease = plan.leaseOfAbandonedLocks
+    }
+
+    var tally: AbandonedLockTally {
+        let early = locks.count(where: \.isFromBeforeTest)
+        return AbandonedLockTally(early: early, late: locks.count - early, freed: locks.count(where: \.isFreed))
+    }
+
+    // MARK: Holders
+
+    /// Abandons locks of two ages for each of the first faults. A snapshot may have the old ones, and a log the new.
+    func leadUp(at now: UInt64, windowStart: UInt64) {
+        guard !hasLeadUp else { return }
+        hasLeadUp = true
+        let times = plan.faults.filter(\.threatensState).prefix(Self.most).flatMap { fault in
+            let distance = windowStart - min(now, windowStart) + fault.afterNanoseconds
+            return [lease / 32, lease / 2].map { distance - min($0, distance) }
+        }
+        for time in Set(times).sorted() { requests.setAlarm(now + time) { [self] in abandonEarly(at: $0) } }
+        if plan.followsEvents { beginSeries(at: now) }
+    }
+
+    /// Abandons locks again and again, for a fault that may strike at any time.
+    func beginSeries(at now: UInt64) {
+        // The sync of a further grant could make up for one that a loss of power is to show as missing.
+        guard !plan.losesPower else { return }
+        let isRunning = seriesStart != nil
+        seriesStart = now
+        if !isRunning { continueSeries(at: now) }
+    }
+
+    private func continueSeries(at time: UInt64) {
+        let elapsed = time - min(time, seriesStart ?? time)
+        requests.setAlarm(time + max(lease / 5 * 2, elapsed / 16, Self.retryNanoseconds)) { [self] now in
+            guard !isTested, !isClosed else { return }
+            abandonEarly(at: now)
+            continueSeries(at: now)
+        }
+    }
+
+    private func abandonEarly(at now: UInt64) {
+        guard !isTested, !isClosed, holders < Self.most * rivals.count else { return }
+        abandon(withLease: lease, until: now + max(lease / 2, plan.pace.timeout(.seconds(2))))
+    }
+
+    /// Abandons the last locks, which show whether leases from after the faults end.
+    func beginTest(at now: UInt64) {
+        guard !isTested else { return }
+        isTested = true
+        abandon(withLease: min(lease, plan.pace.timeout(Self.lastLease)), until: now + plan.pace.timeout(.seconds(15)))
+    }
+
+    private func abandon(withLease lease: UInt64, until deadline: UInt64) {
+        for rival in rivals {
+            takings += 1
+            take(for: rival, as: Self.firstHolder + holders, by: rival, (lease, deadline, !isTested))
+            holders += 1
+        }
+    }
+
+    private func take(
+        for rival: Int, as user: Int, by client: Int, _ terms: (lease: UInt64, deadline: UInt64, isEarly: Bool)
+    ) {
+        let number = requests.newLock()
+        requestsWithLease(terms.lease).acquire(number, user, client) { [self] release, now in
+            guard release != nil || now >= terms.deadline || isClosed else {
+                return requests.setAlarm(now + Self.retryNanoseconds) { _ in
+                    self.take(for: rival, as: user, by: client + 1, terms)
+                }
+            }
+            takings -= 1
+            guard let release else { return }
+            let end = now + terms.lease
+            locks.append(
+                Lock(number: number, leaseEnd: end, release: release, isFromBeforeTest: terms.isEarly, rival: rival))
+        }
+    }
+
+    // MARK: Rivals
+
+    /// Calls back when all leases have ended, with the rivals' visits to the locks that none has got yet.
+    func awaitLeases(at now: UInt64, patience: UInt64, then done: @escaping (Visits) -> Void) {
+        guard !isClosed else { return }
+        let due = locks.map(\.leaseEnd).max() ?? now
+        guard takings == 0, now >= due else {
+            return requests.setAlarm(max(due, now + Self.lookNanoseconds)) {
+                self.awaitLeases(at: $0, patience: patience, then: done)
+            }
+        }
+        // The visits end with the first lock that stays held, and the newest is the least likely to.
+        let places = Array(locks.indices.filter { !locks[$0].isFreed }.reversed())
+        let patience = Visits.Patience(nanoseconds: patience, fewestAttempts: 2)
+        done(
+            Visits(count: places.count, patience, setAlarm: requests.setAlarm) { [self] place, user, _, then in
+                ask(for: places[place], as: StakedLock.users + user, then: then)
+            })
+    }
+
+    /// A rival keeps its client for as long as that can get a free lock.
+    private func ask(for place: Int, as user: Int, then: @escaping (Bool, UInt64) -> Void) {
+        let client = locks[place].rival
+        requests.acquire(locks[place].number, user, client) { [self] release, _ in
+            if let release {
+                locks[place].isFreed = true
+                return release { then(true, $0) }
+            }
+            requests.acquire(requests.newLock(), user, client) { [self] release, now in
+                if let release { return release { then(false, $0) } }
+                locks[place].rival += 1
+                then(false, now)
+            }
+        }
+    }
+
+    /// Releases the locks that no rival has got, since the servers might keep them for ever.
+    func close(then done: @escaping () -> Void) {
+        isClosed = true
+        let held = locks.filter { !$0.isFreed }
+        var left = held.count
+        guard left > 0 else { return done() }
+        for lock in held {
+            lock.release { _ in
+                left -= 1
+                if left == 0 { done() }
+            }
+        }
+    }
+}

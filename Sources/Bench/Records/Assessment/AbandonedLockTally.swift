@@ -1,0 +1,37 @@
+import ProtocolKit
+
+/// What became of the locks that their holders never released.
+package struct AbandonedLockTally: Sendable, Codable, Equatable {
+    /// How many were granted during the load, and after it.
+    package let early: Int
+    package let late: Int
+    /// How many of all have gone to another user.
+    package let freed: Int
+
+    package init(early: Int, late: Int, freed: Int) {
+        self.early = early
+        self.late = late
+        self.freed = freed
+    }
+
+    package var hasHeldLock: Bool { freed < early + late }
+}
+
+extension PlannedTrial {
+    /// Whether locks are held across faults. Their test may take a lease after the load.
+    package var stakesLocks: Bool { family == .locks && !runsInSimulator && faults.contains(where: \.threatensState) }
+
+    /// Whether holders leave some locks to their leases, if the service's locks end with those.
+    package var abandonsLocks: Bool {
+        stakesLocks && workload.keyPrefix != nil && !isQuietRepeat
+    }
+
+    /// The trial waits for its end, so it is short unless it has to outlast a restart.
+    package var leaseOfAbandonedLocks: UInt64 {
+        let mayRestart = hasCommands || faults.contains { $0.form?.isRestart == true }
+        return min(workload.leaseNanoseconds, mayRestart ? Self.longestLeaseWait : pace.timeout(.seconds(4)))
+    }
+
+    /// How long such a lock may outlast its lease. An election may restart a lease, and Consul doubles it.
+    package var patienceWithAbandonedLocks: UInt64 { max(pace.timeout(.seconds(45)), 3 * leaseOfAbandonedLocks) }
+}

@@ -1,0 +1,113 @@
+import ProtocolKit
+import Testing
+import Tier
+
+@testable import LoadGeneration
+@testable import Records
+
+@Suite("Locks that their holders never release", .takingTurns)
+struct AbandonedLockTests {
+    enum Flaw: CaseIterable {
+        case none
+        /// A restart begins all leases anew, which is sound.
+        case renewsLeases
+        /// The node of client 1 is down for good, which is sound too.
+        case deadNode
+        case restoresNoLeases
+        case endsNoLaterLease
+        case oneNodeRestoresNoLeases
+    }
+
+    /// A lock server in virtual time, which restarts after three seconds. It refuses a busy lock after a second.
+    private final class Server {
+        static let restart = UInt64.seconds(3)
+        let flaw: Flaw
+        var now: UInt64 = 0
+        var holds: [UInt16: (since: UInt64, lease: UInt64)] = [:]
+        private var alarms: [(due: UInt64, work: (UInt64) -> Void)] = []
+        private var locks: UInt16 = 0
+
+        init(_ flaw: Flaw) { self.flaw = flaw }
+
+        func requests(lease: UInt64) -> StakedLock.Requests {
+            StakedLock.Requests(
+                newLock: {
+                    self.locks += 1
+                    return self.locks
+                }, acquire: { lock, _, client, then in self.acquire(lock, lease: lease, by: client, then) },
+                setAlarm: { self.alarms.append(($0, $1)) })
+        }
+
+        private func end(of hold: (since: UInt64, lease: UInt64), for client: Int) -> UInt64 {
+            switch (flaw, hold.since < Self.restart) {
+            case (.renewsLeases, true): Self.restart + 2 * hold.lease
+            case (.restoresNoLeases, true), (.endsNoLaterLease, false): .max
+            case (.oneNodeRestoresNoLeases, true) where client % 3 == 1: .max
+            default: hold.since + hold.lease
+            }
+        }
+
+        private func acquire(
+            _ lock: UInt16, lease: UInt64, by client: Int, _ then: @escaping (StakedLock.Release?, UInt64) -> Void
+        ) {
+            let isBusy = holds[lock].map { now < end(of: $0, for: client) } ?? false
+            let isDown = flaw == .deadNode && client % 3 == 1 && now > Self.restart
+            guard !isBusy, !isDown else { return alarms.append((now + .seconds(1), { then(nil, $0) })) }
+            holds[lock] = (now, lease)
+            let release: StakedLock.Release = { [self] done in
+                holds[lock] = nil
+                alarms.append((now, done))
+            }
+            alarms.append((now + .milliseconds(1), { then(release, $0) }))
+        }
+
+        func run(until end: UInt64) {
+            while let next = alarms.indices.min(by: { alarms[$0].due < alarms[$1].due }), alarms[next].due <= end {
+                now = alarms[next].due
+                alarms.remove(at: next).work(now)
+            }
+            now = end
+        }
+    }
+
+    private func plan(_ faults: String...) throws -> PlannedTrial {
+        var plan = try RecordExamples.plan()
+        plan.faults = try faults.map { try TimedFault(parsing: $0) }
+        return plan
+    }
+
+    @Test("a lease that never ends shows, and no lock is left", arguments: Flaw.allCases)
+    func endlessLease(flaw: Flaw) throws {
+        let server = Server(flaw)
+        let plan = try plan("2s kill 0", "3s restart 0")
+        let locks = AbandonedLocks(plan, rivals: [0, 1, 2], requestsWithLease: server.requests)
+        locks.leadUp(at: 0, windowStart: 0)
+        server.run(until: .seconds(5))
+        var areServed: Bool?
+        locks.beginTest(at: server.now)
+        locks.awaitLeases(at: server.now, patience: plan.patienceWithAbandonedLocks) { visits in
+            visits.run(at: server.now) { areServed = $0 }
+        }
+        server.run(until: .seconds(70))
+        let isSound = [.none, .renewsLeases, .deadNode].contains(flaw)
+        #expect(areServed == isSound && locks.tally.hasHeldLock != isSound)
+        #expect(locks.tally.early == 6 && locks.tally.late == 3)
+        var isClosed = false
+        locks.close { isClosed = true }
+        server.run(until: .seconds(71))
+        #expect(isClosed && server.holds.isEmpty)
+    }
+
+    @Test("a command that strikes late meets a running lease, and the locks are bounded")
+    func lateCommand() throws {
+        let server = Server(.none)
+        let locks = AbandonedLocks(try plan("1s run: true"), rivals: [0], requestsWithLease: server.requests)
+        locks.beginSeries(at: 0)
+        for second in UInt64(5)...120 {
+            server.run(until: .seconds(second))
+            #expect(server.holds.values.contains { server.now < $0.since + $0.lease })
+        }
+        server.run(until: .seconds(36_000))
+        #expect(locks.tally.early == 64)
+    }
+}

@@ -1,0 +1,50 @@
+import Records
+import Testing
+import Tier
+
+@Suite("Leases must end after faults", .needs("python3"), .slow, .takingTurns, .serialized)
+struct LeaseEndTests {
+    private static let flags = "--think 5ms --warm-up 0s --duration 3s --lease 3s --fault '1s kill 1 for 500ms'"
+
+    private static func requests(lease: String) -> String {
+        """
+        http:
+            acquire: {method: PUT, path: /locks/$LOCK, body: $OWNER \(lease), busy: 409}
+            release: {method: PUT, path: /locks/$LOCK, body: $OWNER 0, not-held: 409}
+        """
+    }
+
+    private func run(way: String, client: String) async throws -> (record: TrialRecord, text: String) {
+        let text = """
+            service: lock
+            promise: exclusive
+            options: {way: \(way)}
+            nodes: 3
+            start: \(OwnSystem.python("shared_log.py"))
+            client:
+              \(client)
+            """
+        let run = try await OwnSystem.run(text, Self.flags)
+        return (try #require(run.records.first, "\(run.result.testDescription)"), run.result.testDescription)
+    }
+
+    @Test(
+        "one node with endless leases gets no pass", .enabled(if: Tier.isAll),
+        arguments: [("endless", "$LEASE_MS"), ("timeless", "$LEASE_MS"), ("endless", "3000")])
+    func endless(way: String, lease: String) async throws {
+        let (record, text) = try await run(way: way, client: Self.requests(lease: lease))
+        #expect(record.verdict.reason?.contains("never released was still held") == true, "\(text)")
+    }
+
+    @Test("locks without leases pass, with a word on that", .enabled(if: Tier.isAll))
+    func noLeases() async throws {
+        let (record, text) = try await run(way: "sound", client: Self.requests(lease: "none"))
+        #expect(record.verdict.isCorrect && record.untestedProperty == "the end of leases", "\(text)")
+    }
+
+    @Test("a library may keep its locks for as long as it runs", .enabled(if: Tier.isAll))
+    func sessions() async throws {
+        let (record, text) = try await run(way: "sound", client: "adapter: \(OwnSystem.python("session_adapter.py"))")
+        #expect(record.verdict.isCorrect && record.untested == nil, "\(text)")
+    }
+}
