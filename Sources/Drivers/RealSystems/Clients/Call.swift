@@ -24,6 +24,8 @@ class Pending {
     var adapter: Int?
     /// Whether a request has been sent that may take effect.
     var mayHaveEffect = false
+    /// Whether it asks a node again and again. A deadline that cuts the last request short is no fault of that node.
+    var staysWithNode = false
     /// The latest failure that didn't end the work.
     var setback: Failure?
     /// Begins the work again after a failure that may pass; nil if any failure ends it.
@@ -50,6 +52,7 @@ class Pending {
     /// Begins again if that is safe and may help, and otherwise ends the work.
     final func fail(_ failure: Failure) {
         guard !isOver else { return }
+        staysWithNode = false
         guard failure.isPassing else { return end(with: failure) }
         (setback, connection, mayHaveEffect) = (failure, nil, false)
         destination = .unsent

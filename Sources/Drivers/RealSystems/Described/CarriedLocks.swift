@@ -86,6 +86,8 @@ final class CarriedLocks {
         carrier.send(request, call) { [self] reply in
             guard case .done(let token) = reply else {
                 (call.mayHaveEffect, call.setback) = (false, .notDone(.timedOut, "the lock stayed busy"))
+                // A grant by the next node would hide that this one keeps the lock for ever.
+                call.staysWithNode = isStaked
                 let pause = isStaked ? pauseOfRival(refusedSince: sent) : 1
                 return call.hub.after(pause + random.below(.microseconds(250) << min(attempt, 5))) {
                     self.acquire(request, for: user, attempt: attempt + 1, isStaked: isStaked, call)

@@ -69,6 +69,7 @@ final class HTTPCarrier: Carrier {
             work.giveBack = { [self] in
                 route.current?.abandon(work)
                 carrier.idle[node].append(route)
+                guard !work.staysWithNode else { return }
                 let wasSilent = MonotonicClock.now() >= work.started + work.hub.timeout
                 carrier.choice.leave(node, forRead: request.isRead, wasSilent: wasSilent)
             }

@@ -85,7 +85,7 @@ final class MessageCarrier: Connection, Carrier {
         flushLater()
         awaited[id] = Awaited(work: work, verb: request.verb, isRead: isRead, node: node, then: then)
         work.mayHaveEffect = true
-        work.giveBack = { [self] in giveUp(id, at: node, isRead: isRead) }
+        work.giveBack = { [self, unowned work] in giveUp(id, at: node, isRead: isRead, stays: work.staysWithNode) }
     }
 
     /// A client's own adapter is on its side of every partition.
@@ -94,9 +94,9 @@ final class MessageCarrier: Connection, Carrier {
         return choice.node(forRead: request.isRead) ?? ownAdapter?.node
     }
 
-    private func giveUp(_ id: Int64, at node: Int, isRead: Bool) {
+    private func giveUp(_ id: Int64, at node: Int, isRead: Bool, stays: Bool) {
         let isSilent = awaited.removeValue(forKey: id) != nil
-        choice.leave(node, forRead: isRead, wasSilent: isSilent)
+        if !stays { choice.leave(node, forRead: isRead, wasSilent: isSilent) }
         guard isSilent else { return }
         seat.hub.note("(no answer in time)", of: node)
         guard !isNumeric else { return }
