@@ -18,6 +18,8 @@ final class RedisServers: SharedDeployment, ObservingDeployment, @unchecked Send
     private let request: DeploymentRequest
     private let started: StartedServer?
     private var warnings: [String] = []
+    /// The plan's names of the replicas that get no load.
+    private var idleReplicas: [String] = []
     private var evictions: [EvictionWatch] = []
     private var rooms: [RedisRoom] = []
     /// The connections to the servers that get load, are Redis and have other users.
@@ -47,6 +49,7 @@ final class RedisServers: SharedDeployment, ObservingDeployment, @unchecked Send
             if !getsLoad, probe.state.isPrimary {
                 warnings.append("\(text) got no load: it is a primary of its own; to compare two servers, run each")
             }
+            if !getsLoad, probe.state.isReplica { idleReplicas.append(text) }
             try probe.state.checkFit(request.plan, leavesSpare: false)
             if let run = probe.state.run, let other = addressOfRun.updateValue(text, forKey: run) {
                 throw TrialError.sameServer(first: other, second: text)
@@ -170,6 +173,11 @@ final class RedisServers: SharedDeployment, ObservingDeployment, @unchecked Send
         let found = evictions.compactMap(\.eviction)
         seen.notes = warnings + found.map(\.note)
         seen.causes = found.map(\.cause)
+        if let replica = idleReplicas.first, trial.plan.hasCommands {
+            seen.blindSpots.append(
+                "nothing shows that the replica \(replica) still follows; "
+                    + "name the system redis, whose driver compares replicas, or leave it out of --connect")
+        }
         return seen
     }
 

@@ -21,9 +21,9 @@ package struct ServerState: Sendable {
     /// Whether it is a node of a Redis Cluster that spreads keys over several nodes.
     var isSharded = false
     /// Whether it copies a primary, and so may answer reads with old values.
-    var isReplica = false
+    package var isReplica = false
     /// Whether it is a primary, which copies no other server.
-    var isPrimary = false
+    package var isPrimary = false
 
     package init(address: String, facts: [String: String] = [:]) { (self.address, self.facts) = (address, facts) }
 

@@ -65,8 +65,8 @@ package struct KnownServers: Sendable {
 
     /// Whether the addresses are those of one primary and some replicas.
     func areReplicated(_ addresses: [String]) -> Bool {
-        let roles = addresses.compactMap { states[$0]?.facts["role"] }
-        return roles.contains("slave") && roles.count { $0 != "slave" } == 1
+        let known = addresses.compactMap { states[$0] }
+        return known.contains(where: \.isReplica) && known.count(where: \.isPrimary) == 1
     }
 
     /// The identity of the server at an address; nil if unknown.

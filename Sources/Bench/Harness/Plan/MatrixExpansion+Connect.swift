@@ -25,7 +25,7 @@ extension MatrixExpansion {
         let named =
             matrix.systems.isEmpty ? [Placed(Variant(system: Self.anyServer), at: address.place)] : matrix.systems
         guard let identity = matrix.connect.lazy.compactMap({ [servers] in servers[$0.value] }).first else {
-            return named
+            return comparesReplicas ? named.map(withDriverOfRedis) : named
         }
         if let size = identity.pool?.size,
             matrix.systems.isEmpty || matrix.connect.count != size
@@ -48,8 +48,6 @@ extension MatrixExpansion {
                 let mixes =
                     matrix.mix.compactMap { try? OperationMix(parsing: $0.value) } + matrix.population.map(\.value.mix)
                 let addresses = matrix.connect.map(\.value)
-                // Only the driver compares the replicas after a drill.
-                let comparesReplicas = !matrix.faults.isEmpty && servers.areReplicated(addresses)
                 name.value.options = servers.options(
                     for: addresses, keyPrefix: matrix.keyPrefix.first?.value,
                     needsDriver: comparesReplicas || mixes.contains { $0.kinds.contains("cas") })
@@ -57,6 +55,20 @@ extension MatrixExpansion {
             systems.append(name)
         }
         return systems
+    }
+
+    /// Only the driver of Redis compares the replicas after a drill.
+    private var comparesReplicas: Bool { !matrix.faults.isEmpty && servers.areReplicated(matrix.connect.map(\.value)) }
+
+    /// For servers that tell their roles, and hide all else from this login.
+    private func withDriverOfRedis(_ name: Placed<Variant>) -> Placed<Variant> {
+        var name = name
+        guard name.value.options.values.isEmpty else { return name }
+        if name.value.system == Self.anyServer { name.value = Variant(system: "redis") }
+        guard ServerIdentity.managed.contains(name.value.system) else { return name }
+        name.value.options = servers.options(
+            for: matrix.connect.map(\.value), keyPrefix: matrix.keyPrefix.first?.value, needsDriver: true)
+        return name
     }
 
     /// The named systems, which must take the scheme, or else the first system that does.

@@ -37,9 +37,11 @@ extension RedisNodes {
             var found =
                 try keys.map { try digest(ofRunning: node, facts, keys: $0, control) }
                 ?? digest(ofPrivate: node, facts, control)
-            found.hasToldRole = facts["role"] != nil
+            let isPrimary = addingRole(to: facts, of: node, control)["role"] == "master"
+            // Only `INFO` shows a replica's link.
+            found.hasToldRole = isPrimary || facts["role"] != nil
             if Self.isUnlinked(facts) { found.lapse = "had no link to its primary" }
-            if facts["role"] == "master" {
+            if isPrimary {
                 found.identityOfPrimary = facts["master_replid"] ?? "\(node.endpoint.address)"
             }
             return found

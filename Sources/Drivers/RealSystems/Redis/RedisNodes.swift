@@ -172,6 +172,13 @@ final class RedisNodes: ServerGroup {
         return (try? ControlConnection.facts(answer)) ?? [:]
     }
 
+    /// Adds the server's role if `INFO` has been refused. `HELLO` needs no right.
+    func addingRole(to facts: [String: String], of node: RedisNode, _ control: Control) -> [String: String] {
+        guard facts.isEmpty, let greeting = try? ask(["HELLO", "2"], of: node, control) else { return facts }
+        guard let role = ServerState.pairs(greeting)["role"] else { return facts }
+        return ["role": role == "replica" ? "slave" : role]
+    }
+
     func status(of member: Int, _ seat: Seat, _ call: Call<MemberStatus>) {
         let topology = topology.value
         route(seat, to: node(member), for: purpose(ofAsking: node(member))).use(call) { connection in
@@ -266,7 +273,7 @@ final class RedisNodes: ServerGroup {
         let greeting = all[0].isEmpty ? (try? ask(["HELLO", "2"], of: node(0), control)).map(ServerState.pairs) : nil
         let mode = all[0]["redis_mode"] ?? all[0]["server_mode"] ?? greeting?["mode"]
         let said = mode.map { Redis.Mode(rawValue: $0) ?? .single }
-        let primaries = all.indices.filter { all[$0]["role"] != "slave" }
+        let primaries = all.indices.filter { addingRole(to: all[$0], of: node($0), control)["role"] != "slave" }
         if takesIndependent, found.mode == .auto, said ?? .single == .single, primaries.count > 1 {
             found.mode = .independent
         }

@@ -232,6 +232,22 @@ struct RunningReplicaTests {
     }
 
     @Test(
+        "a login without INFO hides no replica that has stopped following", .needs("redis-server"),
+        .enabled(if: Tier.isAll), arguments: [("", false), ("", true), ("redis", true)])
+    func restrictedLogin(system: String, isHarmed: Bool) async throws {
+        try await OwnServers.with { own in
+            let primary = try await own.redis("--repl-diskless-sync-delay 0")
+            let replica = try await own.redis("--replicaof 127.0.0.1 \(primary)")
+            try await awaitLink(of: replica, in: own)
+            for port in [primary, replica] { try await own.shell("redis-cli -p \(port) acl setuser default -info") }
+            let command = isHarmed ? "redis-cli -p \(replica) replicaof 127.0.0.1 \(try own.port())" : "true"
+            try await drill(
+                "\(system) --connect 127.0.0.1:\(primary),127.0.0.1:\(replica)", command: command,
+                harming: isHarmed ? replica : nil, sign: "had different data")
+        }
+    }
+
+    @Test(
         "a standby that is delayed, or was paused from the start, must follow too", .needs("postgresql"),
         .enabled(if: Tier.isAll), arguments: [true, false])
     func uncomparedStandby(isDelayed: Bool) async throws {
