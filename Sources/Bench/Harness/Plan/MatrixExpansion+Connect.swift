@@ -25,7 +25,7 @@ extension MatrixExpansion {
         let named =
             matrix.systems.isEmpty ? [Placed(Variant(system: Self.anyServer), at: address.place)] : matrix.systems
         guard let identity = matrix.connect.lazy.compactMap({ [servers] in servers[$0.value] }).first else {
-            return comparesReplicas ? named.map(withDriverOfRedis) : named
+            return named.map(withDriverOfRedisIfNeeded)
         }
         if let size = identity.pool?.size,
             matrix.systems.isEmpty || matrix.connect.count != size
@@ -61,14 +61,16 @@ extension MatrixExpansion {
     private var comparesReplicas: Bool { !matrix.faults.isEmpty && servers.areReplicated(matrix.connect.map(\.value)) }
 
     /// For servers that tell their roles, and hide all else from this login.
-    private func withDriverOfRedis(_ name: Placed<Variant>) -> Placed<Variant> {
-        var name = name
-        guard name.value.options.values.isEmpty else { return name }
-        if name.value.system == Self.anyServer { name.value = Variant(system: "redis") }
-        guard ServerIdentity.managed.contains(name.value.system) else { return name }
-        name.value.options = servers.options(
-            for: matrix.connect.map(\.value), keyPrefix: matrix.keyPrefix.first?.value, needsDriver: true)
-        return name
+    private func withDriverOfRedisIfNeeded(_ name: Placed<Variant>) -> Placed<Variant> {
+        let options = servers.options(
+            for: matrix.connect.map(\.value), keyPrefix: matrix.keyPrefix.first?.value, needsDriver: comparesReplicas)
+        let system = name.value.system == Self.anyServer ? "redis" : name.value.system
+        guard !options.values.isEmpty, name.value.options.values.isEmpty, ServerIdentity.managed.contains(system) else {
+            return name
+        }
+        var named = Placed(Variant(system: system), at: name.place)
+        named.value.options = options
+        return named
     }
 
     /// The named systems, which must take the scheme, or else the first system that does.

@@ -9,17 +9,19 @@ import RESP
 extension RedisNodes {
     private static let mostKeys = 100_000
     private static let lackOfSlots = "it has no slots, and follows no primary that has"
+    private static let hiddenReplicas = "this login can't list its replicas, so grant it +info"
 
     func digests(_ control: Control) -> [DataDigest] {
         guard topology.value.mode != .independent else { return [] }
         // Locks leave no data, and only a command can break a private replica's link for good.
         guard plan.family != .locks || plan.hasCommands else { return [] }
-        let nodes = (nodesWithData(control) + comparedNodes.value).orderedGroups(by: \.endpoint.address).map(
-            \.members[0])
+        let (found, secretive) = nodesWithData(control)
+        let nodes = (found + comparedNodes.value).orderedGroups(by: \.endpoint.address).map(\.members[0])
         comparedNodes.set(nodes)
-        guard nodes.count > 1 else { return [] }
+        let refusals = secretive.map { DataDigest(server: $0.endpoint, refusal: Self.hiddenReplicas) }
+        guard nodes.count > 1 else { return refusals }
         let keys = plan.subject.sharesServers ? possibleKeys : nil
-        return nodes.compactMap { digest(of: $0, keys: keys, control) }
+        return refusals + nodes.compactMap { digest(of: $0, keys: keys, control) }
     }
 
     /// Nil if the server is down.
@@ -52,14 +54,24 @@ extension RedisNodes {
     }
 
     /// The servers that have had marks. Without marks, those that are listed, and the ones that their guides name.
-    private func nodesWithData(_ control: Control) -> [RedisNode] {
-        guard dataNodes.value.isEmpty else { return dataNodes.value.sorted { $0.key < $1.key }.map(\.value) }
+    ///
+    /// - Returns: also the primaries that are up, and whose replicas nobody names.
+    private func nodesWithData(_ control: Control) -> (nodes: [RedisNode], secretive: [RedisNode]) {
+        guard dataNodes.value.isEmpty else { return (dataNodes.value.sorted { $0.key < $1.key }.map(\.value), []) }
         let found = topology.value
         if found.mode == .cluster { try? notingFailover { try askForPrimaries(control) } }
         // Sentinel discards the data of a deposed primary, but only after many seconds.
         let listed = found.mode == .sentinel ? [] : endpoints.indices.map(node)
-        let named = found.guides.isEmpty ? [] : holders.flatMap { (try? replicas(of: $0, control)) ?? [] }
-        return holders + listed + named
+        var nodes = holders + listed
+        var secretive: [RedisNode] = []
+        for primary in holders where !found.guides.isEmpty {
+            do {
+                nodes += try replicas(of: primary, control)
+            } catch {
+                if (try? facts(of: primary, control))?.isEmpty == true { secretive.append(primary) }
+            }
+        }
+        return (nodes, secretive)
     }
 
     /// A search would visit all keys of others. The heartbeat stands in for a load that leaves no keys.
@@ -92,7 +104,9 @@ extension RedisNodes {
         ofRunning node: RedisNode, _ facts: [String: String], keys: [String], _ control: Control
     ) throws -> DataDigest {
         let found = topology.value
-        let address = (primary(of: node, facts) ?? node).endpoint.address
+        let isHidden = found.mode == .cluster && facts.isEmpty
+        let followed = isHidden ? try primaryInCluster(of: node, control) : primary(of: node, facts)
+        let address = (followed ?? node).endpoint.address
         guard let shard = found.mode == .cluster ? holders.firstIndex(where: { $0.endpoint.address == address }) : 0
         else { throw DeploymentError(Self.lackOfSlots) }
         let own = keys.filter { found.map.place(of: Bytes($0)) == shard }

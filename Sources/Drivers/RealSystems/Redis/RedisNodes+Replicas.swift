@@ -81,7 +81,12 @@ extension RedisNodes: ReplicatedServers {
 
     func replicas(of primary: RedisNode, onlyOnline: Bool = false, _ control: Control) throws -> [RedisNode] {
         let facts = try facts(["INFO", "replication"], of: primary, control)
-        guard !facts.isEmpty else { throw DeploymentError("\(primary.endpoint.address) doesn't list its replicas") }
+        guard !facts.isEmpty else {
+            guard !onlyOnline, let named = replicasNamedByGuides(of: primary, control) else {
+                throw DeploymentError("\(primary.endpoint.address) doesn't list its replicas")
+            }
+            return named
+        }
         let lines = facts.values.filter { !onlyOnline || $0.contains(",state=online") }
         return lines.compactMap { $0.prefixMatch(of: /ip=([^,]*),port=(\d+)/) }.compactMap {
             node(host: String($0.1), port: Int64($0.2) ?? -1, namedBy: primary.endpoint)

@@ -45,8 +45,12 @@ struct ReplicaComparison: Sendable {
     /// Replicas may still have to connect after a fault, and Sentinel is slow to depose a primary.
     private static let patienceAfterFaults = UInt64.seconds(60)
 
-    private static let hiddenRole = "didn't say whether it is a primary or follows one"
+    private static let hiddenRole =
+        "didn't say whether it is a primary or follows one, which the login may lack a right for"
     private static let advice = "; a pass needs that mended, or the server left out of --connect"
+
+    private static let adviceOnDelay =
+        "; a delayed replica may reconnect only after its delay, so leave it out of --connect"
 
     /// Whether a user's command may have left a replica up and useless.
     private var followsCommands = false
@@ -54,6 +58,8 @@ struct ReplicaComparison: Sendable {
     private var unreadable: Set<SocketAddress> = []
     /// Those that needn't say that they follow, since they didn't before the load.
     private var unlinked: Set<SocketAddress> = []
+    /// Those that were delayed already.
+    private var delayed: Set<SocketAddress> = []
     /// Whether no two servers were primaries of the same data before the load.
     private var hadSinglePrimaries = false
     /// Warnings that name the servers which couldn't be checked in full then.
@@ -79,7 +85,10 @@ struct ReplicaComparison: Sendable {
                 if isExcused || plan.writesData { unlinked.insert(digest.server.address) }
                 continue
             }
-            if let delay = digest.delay { notes.append(Self.note(onUncompared: name, delay)) }
+            if let delay = digest.delay {
+                delayed.insert(digest.server.address)
+                notes.append(Self.note(onUncompared: name, delay))
+            }
             guard let lapse = digest.hasToldRole || digest.lacksData ? digest.lapse : Self.hiddenRole else { continue }
             let isExcused = !isDrill || (plan.writesData && !digest.isDelayed)
             if isExcused { unlinked.insert(digest.server.address) }
@@ -138,6 +147,10 @@ struct ReplicaComparison: Sendable {
             guard let refusal = digest.refusal else { continue }
             return "\(name(digest.server)) showed no data: \(Self.shown(refusal))"
         }
+        for digest in digests where followsCommands && !delayed.contains(digest.server.address) {
+            guard let delay = digest.delay else { continue }
+            return "\(name(digest.server)) had become a delayed replica: \(delay)"
+        }
         if let silent = digests.first(where: { !$0.hasToldRole && mustFollow($0) }) {
             return "\(name(silent.server)) \(Self.hiddenRole)"
         }
@@ -146,7 +159,9 @@ struct ReplicaComparison: Sendable {
             let hasPrimary = copies.contains { $0.lapse == nil }
             let primaries = Self.primaries(in: copies)
             for copy in copies where hasPrimary && mustFollow(copy) {
-                if let lapse = copy.lapse { return "\(name(copy.server)) \(lapse)" }
+                if let lapse = copy.lapse {
+                    return "\(name(copy.server)) \(lapse)" + (copy.isDelayed ? Self.adviceOnDelay : "")
+                }
                 guard let position = copy.position, copy.identityOfPrimary == nil else { continue }
                 guard !primaries.isEmpty, !copy.isDelayed else { continue }
                 // A primary that others write to is always ahead, so it is enough that the replica advances.

@@ -2,7 +2,7 @@ import Records
 import Testing
 import Tier
 
-@Suite("Replicas that get no load in a drill", .slow, .takingTurns, .serialized, .timeLimit(.minutes(20)))
+@Suite("Replicas that get no load in a drill", .slow, .takingTurns, .serialized, .timeLimit(.minutes(30)))
 struct RunningReplicaTests {
     private static let flags = "--rate 300 --key-count 4 --warm-up 0s --duration 2s --drill-evidence exit-code"
 
@@ -244,6 +244,56 @@ struct RunningReplicaTests {
             try await drill(
                 "\(system) --connect 127.0.0.1:\(primary),127.0.0.1:\(replica)", command: command,
                 harming: isHarmed ? replica : nil, sign: "had different data")
+        }
+    }
+
+    private func stopFollowing(_ replica: UInt16) -> String {
+        "redis-cli -p \(replica) config set masterauth wrong; redis-cli -p \(replica) client kill type master"
+    }
+
+    @Test("nor in a Redis Cluster", .needs("redis-server"), .enabled(if: Tier.isAll), arguments: [true, false])
+    func restrictedCluster(isHarmed: Bool) async throws {
+        try await OwnServers.with { own in
+            let ports = try await startCluster(in: own)
+            for port in ports { try await own.shell("redis-cli -p \(port) acl setuser default -info") }
+            try await drill(
+                "--connect 127.0.0.1:\(ports[0])", command: isHarmed ? stopFollowing(ports[4]) : "true",
+                harming: isHarmed ? ports[4] : nil, sign: "had different data")
+        }
+    }
+
+    @Test("nor behind a Sentinel", .needs("redis-server"), .enabled(if: Tier.isAll), arguments: [true, false])
+    func restrictedBehindSentinel(isHarmed: Bool) async throws {
+        try await OwnServers.with { own in
+            let primary = try await own.redis("--repl-diskless-sync-delay 0")
+            let replica = try await own.redis("--replicaof 127.0.0.1 \(primary)")
+            let sentinel = try own.port()
+            try await awaitLink(of: replica, in: own)
+            try await own.start(
+                """
+                printf '%s\\n' 'port \(sentinel)' 'bind 127.0.0.1' 'sentinel monitor shop 127.0.0.1 \(primary) 1' >s.conf
+                exec redis-server ./s.conf --sentinel
+                """, until: "redis-cli -p \(sentinel) sentinel replicas shop | grep -qx ok")
+            for port in [primary, replica, sentinel] {
+                let rights = port == sentinel ? "" : "-info"
+                try await own.shell("redis-cli -p \(port) acl setuser app on '>pw' '~*' +@all \(rights)")
+            }
+            try await drill(
+                "--connect redis://app:pw@127.0.0.1:\(sentinel)", command: isHarmed ? stopFollowing(replica) : "true",
+                harming: isHarmed ? replica : nil, sign: "had different data")
+        }
+    }
+
+    @Test("a standby that the command delays isn't excused", .needs("postgresql"), .enabled(if: Tier.isAll))
+    func newDelay() async throws {
+        try await OwnServers.with { own in
+            let primary = try await OwnPostgreSQL(own)
+            let standby = try await OwnPostgreSQL(own, following: primary)
+            let delay = "-c \"ALTER SYSTEM SET recovery_min_apply_delay=3600000\" -c \"SELECT pg_reload_conf()\""
+            let hosts = "127.0.0.1:\(primary.port),127.0.0.1:\(standby.port)"
+            try await drill(
+                "postgresql --connect postgresql://ann@\(hosts)/postgres", command: "\(standby.psql()) \(delay)",
+                harming: standby.port, sign: "had become a delayed replica")
         }
     }
 
