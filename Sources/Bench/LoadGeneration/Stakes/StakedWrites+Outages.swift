@@ -6,7 +6,7 @@ import Records
 struct OutageStakes<Operation> {
     /// Overwrites and deletes of keys from just before the fault.
     var changes: [StakedWrite<Operation>] = []
-    /// The same for keys from long before it, the oldest first.
+    /// The same for keys from long before it, and writes of keys that have only been read, the oldest first.
     var oldChanges: [StakedWrite<Operation>] = []
     /// Only the latest fault's writes go on.
     var latest = 0
@@ -41,6 +41,9 @@ extension StakedWrites {
     /// Enough for two outages of several seconds. Later ones get the keys that take their place.
     private static var setsOfOldKeys: Int { 16 }
 
+    /// Enough for the first third of a second of an outage.
+    private static var setsOfReadKeys: Int { 4 }
+
     /// Replicas that may lag get more than this; see ``ReplicaStakes``.
     private var stakesOutages: Bool { probes == nil && plan.nodes > 1 && plan.workload.keyPrefix != nil }
 
@@ -52,6 +55,9 @@ extension StakedWrites {
         outage.hasLeadUp = true
         for fault in plan.faults.filter(\.threatensState).prefix(64) {
             let distance = windowStart - min(now, windowStart) + fault.afterNanoseconds
+            if plan.isFromFile {
+                setAlarm(now + distance - min(distance, .milliseconds(400))) { _ in self.readOldKeys() }
+            }
             for lead in [25, 100, 400, 1_600].map(UInt64.milliseconds) where lead < distance {
                 setAlarm(now + distance - lead) { [self] _ in
                     guard let stake = series(for: .tick).first else { return }
@@ -60,6 +66,18 @@ extension StakedWrites {
             }
         }
     }
+
+    /// A node may keep a value, or a key's absence, in a cache that it doesn't clear when it catches up.
+    private func readOldKeys() {
+        guard !isSettled else { return }
+        // Neighbouring clients use neighbouring nodes.
+        for change in outage.oldChanges.prefix(Self.setsOfReadKeys * oldKeysInSet) {
+            for client in 0..<plan.nodes { send(change.read, client) { _ in } }
+        }
+    }
+
+    /// Each kind of change has one, and another is yet to be created.
+    private var oldKeysInSet: Int { kindsOfChanges.count + 1 }
 
     /// For each kind of change, the write that gives a new key its value.
     private func newKeysToChange() -> [(first: Stake, change: Stake)] {
@@ -72,9 +90,14 @@ extension StakedWrites {
     ///
     /// A node may merge the others' snapshot into its own, which has only keys of some age.
     func prepareOldChanges() -> [Stake] {
-        let keys = (0..<Self.setsOfOldKeys).flatMap { _ in newKeysToChange() }
-        outage.oldChanges = keys.map(\.change)
-        return keys.map(\.first)
+        var firstWrites: [Stake] = []
+        for _ in 0..<Self.setsOfOldKeys {
+            let keys = newKeysToChange()
+            guard !keys.isEmpty else { break }
+            firstWrites += keys.map(\.first)
+            outage.oldChanges += keys.map(\.change) + series(for: .test).prefix(1)
+        }
+        return firstWrites
     }
 
     /// Gives new keys the values that the fault's writes will change.
@@ -156,7 +179,7 @@ extension StakedWrites {
     /// Old keys are scarce, so they change with the first write, the second, the fourth, and so on.
     private func changeOldKeys(by client: Int) {
         guard outage.ticks.nonzeroBitCount == 1 else { return }
-        let due = outage.oldChanges.prefix(kindsOfChanges.count)
+        let due = outage.oldChanges.prefix(oldKeysInSet)
         outage.oldChanges.removeFirst(due.count)
         for change in due { write([change], by: client) { _ in } }
         prepareChanges { [self] in outage.oldChanges.append($0) }

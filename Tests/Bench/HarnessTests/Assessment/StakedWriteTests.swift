@@ -1,3 +1,4 @@
+import ByteCoding
 import KeyValue
 import ProtocolKit
 import Records
@@ -77,6 +78,33 @@ struct StakedWriteTests {
         #expect(changes.map(\.kind) == (0..<4).flatMap { _ in ["a put of an old key", "a delete"] })
         #expect(Set(changes.map(\.removal?.shellCommand)).count == changes.count)
         #expect(!later.contains { $0.removal?.shellCommand == newest })
+    }
+
+    @Test("each node of a user's store may cache the keys that an outage changes or creates")
+    func cachedKeys() throws {
+        var plan = PlannedTrial(
+            variant: "any", subject: .cluster, family: .consensus, nodes: 3,
+            workload: WorkloadOptions(mix: try OperationMix(parsing: "put"), keyPrefix: "a"))
+        plan.systemFile = "mine.yaml"
+        plan.faults = [try TimedFault(parsing: "1s pause 0")]
+        var alarms: [(UInt64) -> Void] = []
+        var readers: [Bytes: Set<Int>] = [:]
+        let setAlarm: NodeWatch.SetAlarm = { _, work in alarms.append(work) }
+        let writes = StakedWrites<KeyValueCommand>(of: KeyValueSource.self, plan, probes: nil, setAlarm: setAlarm) {
+            operation, client, then in
+            if case .get(let key) = operation { readers[key, default: []].insert(client) }
+            then(StakeReceipt(client: client, time: 0, node: nil))
+        }
+        let stakes = try #require(writes)
+        stakes.leadUpToOutages(at: 0, windowStart: 0)
+        while !alarms.isEmpty { alarms.removeFirst()(0) }
+        let before = stakes.placed.count
+        stakes.noteStrike(plan.faults[0].form, at: UInt64.seconds(1))
+        alarms.removeFirst()(0)
+        let cached = stakes.placed[before...].filter {
+            if case .get(let key) = $0.read { readers[key] == [0, 1, 2] } else { false }
+        }
+        #expect(cached.map(\.kind) == ["a put of an old key", "a put of a new key"])
     }
 
     @Test("a cas is staked although the load has none, and one that creates a key needs no delete")
