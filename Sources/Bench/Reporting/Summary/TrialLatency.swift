@@ -36,10 +36,7 @@ struct TrialLatency {
             counts.append(unserved)
         }
         let isInferred = labels.last == "not served" && row.plan.isClosedLoop
-        let explanation =
-            row.plan.faults.isEmpty
-            ? "Not served: errors, and what their clients would have sent in that time."
-            : "Not served: by count, not by time. A closed loop sends little during an outage."
+        let explanation = "Not served: errors, and what their clients would have sent in that time."
         let conclusion = isInferred ? explanation : ""
         let total = counts.reduce(0) { $0 + Double($1) }
         let highest = Double(counts.max() ?? 1)
