@@ -25,10 +25,8 @@ public struct DeploymentAbilities {
     package var presentAddresses: [String]?
     /// Whether clients stay with a member that fails, because the promise holds only then.
     package var pinsClients = false
-    /// False if a lock's requests don't say how long its lease is, so that it may have none.
-    package var sendsLeases = true
-    /// Kills the processes with the clients' library, and starts new ones.
-    package var replaceAdapters: (() -> Void)?
+    /// Pauses the processes with the clients' library for a time, and returns after that.
+    package var pauseAdapters: ((_ nanoseconds: UInt64) -> Void)?
     /// The number of the election that the latest leader to be found has won; nil if the members don't say.
     package var term: (() -> UInt64?)?
     /// Whether a restarted member takes connections. Without it, a member does as soon as its restart is applied.

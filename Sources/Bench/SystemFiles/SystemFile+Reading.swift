@@ -11,7 +11,7 @@ extension SystemFile {
             "system", "description", "service", "promise", "options", "nodes", "durability", "build", "start",
             "start-timeout",
             "watch-connections",
-            "peer-format", "port", "ports", "leader", "client", "network", "tolerates", "most-down",
+            "peer-format", "port", "ports", "leader", "client", "network", "tolerates", "most-down", "leases",
         ] + StartSteps.keys
     package static let nodeRange = 1...64
 
@@ -62,6 +62,7 @@ extension SystemFile {
         file.summary = Printable.line(try top.text("description")?.value.trimmed ?? "")
         try file.readNodes(top)
         try file.readTolerance(top)
+        try file.readLeases(top)
         file.steps = try StartSteps(top, of: file)
         try file.readClient(top)
         file.leader = try file.leader(top)
@@ -103,6 +104,14 @@ extension SystemFile {
         // A program can gain no rights under the filter.
         watchesConnections = watch.map { $0 == "true" } ?? (start?.contains("sudo ") != true)
         if let format = try top.text("peer-format") { peerFormat = try TextTemplate(format, knowing: variablesOfNode) }
+    }
+
+    private mutating func readLeases(_ top: YAMLFields) throws(ScenarioError) {
+        guard let word = try top.word("leases", among: ["true", "false"]) else { return }
+        guard service == .lock else {
+            throw ScenarioError("only a lock has leases; leave leases: out", at: top.place(of: "leases"))
+        }
+        hasLeases = word == "true"
     }
 
     private mutating func readTolerance(_ top: YAMLFields) throws(ScenarioError) {

@@ -121,6 +121,8 @@ package struct SystemFile: Sendable {
     package var startNanoseconds = UInt64.seconds(30)
     /// Whether a filter shows each connection that a node makes, in a trial with cuts or slow links.
     package var watchesConnections = true
+    /// Whether a lock that isn't released must end with its lease.
+    package var hasLeases = true
     /// One entry of `$PEERS`; nil for the address alone.
     package var peerFormat: TextTemplate?
     package var ports: [Port] = []

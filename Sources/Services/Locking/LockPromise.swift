@@ -31,7 +31,7 @@ public struct LockPromise: ServicePromise {
     public var isFenced: Bool
     /// Whether a lock that is lost with its connection also ends with its lease.
     package var hasLeases = true
-    /// Whether a client renews all its locks for as long as it runs.
+    /// Whether a lock that isn't released may last for as long as its client runs.
     package var isKeptAlive = false
 
     /// Creates a promise.

@@ -1,6 +1,7 @@
 import ByteCoding
 import Harness
 import InputFiles
+import Locking
 import SystemFiles
 import Testing
 import Transactional
@@ -32,6 +33,18 @@ struct SystemFileTests {
         let text = "service: transactions\npromise: \(promise)\nclient: '\(driver)'\n"
         let lender = try OutsideEntry.lender(of: try SystemFile.parse(text, path: "mine.yaml"), TransactionService.self)
         #expect((lender as? PostgreSQLTransactionSystem)?.promise.level.rawValue == asked)
+    }
+
+    @Test(
+        "a lock must end with its lease, unless the file or its driver says otherwise",
+        arguments: [
+            ("client: {adapter: a}", true), ("client: {adapter: a}\nleases: false", false), ("client: etcd", true),
+            ("client: zookeeper", false), ("client: postgresql", false),
+        ])
+    func leases(keys: String, mustEnd: Bool) throws {
+        let file = try SystemFile.parse("service: lock\npromise: exclusive\n\(keys)\n", path: "mine.yaml")
+        let setup = SystemSetup(file, .init(), lender: try OutsideEntry.lender(of: file, LockService.self))
+        #expect(LockSource.endsWithLease(try DescribedSystem<LockService>(setup).promise) == mustEnd)
     }
 
     @Test(

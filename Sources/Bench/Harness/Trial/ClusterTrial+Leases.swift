@@ -5,28 +5,32 @@ import Records
 extension ClusterTrial {
     /// How long after their leases the locks of most systems are free.
     private static let usualDelay = UInt64.seconds(2)
+    /// How long a library may take to connect again after a pause.
+    private static let reconnection = UInt64.seconds(15)
 
     /// Tests that the locks which their holders never released go to others, if service is back.
-    ///
-    /// - Returns: the words for a warning if the locks seem to have no leases.
-    func testLeases() -> String? {
-        guard plan.abandonsLocks, seen.needsFinalReads, seen.awaitedKinds.isEmpty else { return nil }
-        guard seen.load?.lacksLaterService == false else { return nil }
+    func testLeases() {
+        guard plan.abandonsLocks, seen.needsFinalReads, seen.awaitedKinds.isEmpty else { return }
+        guard seen.load?.lacksLaterService == false else { return }
         // The row is invalid if the nodes that are left don't serve.
-        guard seen.load?.isShortOfNodes == false || load.status().isServing else { return nil }
-        let test = { [self] in load.testLeases(within: $0, environment.interruption) }
+        guard seen.load?.isShortOfNodes == false || load.status().isServing else { return }
+        let tally = askForAbandonedLocks()
+        seen.load?.abandonedLocks = tally
+    }
+
+    private func askForAbandonedLocks() -> AbandonedLockTally? {
+        let ask = { [self] in load.testLeases(within: $0, environment.interruption) }
+        guard let pauseAdapters = deployment.abilities.pauseAdapters else {
+            return ask(plan.patienceWithAbandonedLocks)
+        }
         let delay = plan.pace.timeout(Self.usualDelay)
-        if !deployment.abilities.sendsLeases {
-            let lease = min(plan.workload.leaseNanoseconds, PlannedTrial.longestLeaseWait)
-            if let tally = test(lease + delay), tally.late > 0, tally.freed == 0 {
-                return "the end of leases, since acquire sends none, and no lock ended without its release"
-            }
+        var tally = ask(delay)
+        // A library may renew its locks for as long as it runs. A kill could free them without any lease.
+        for pause in [plan.workload.leaseNanoseconds + delay, plan.patienceWithAbandonedLocks] {
+            guard tally?.hasHeldLock == true else { break }
+            pauseAdapters(pause)
+            tally = ask(plan.pace.timeout(Self.reconnection))
         }
-        // A library may renew its locks for as long as it runs.
-        if let replaceAdapters = deployment.abilities.replaceAdapters, test(delay)?.hasHeldLock == true {
-            replaceAdapters()
-        }
-        seen.load?.abandonedLocks = test(plan.patienceWithAbandonedLocks)
-        return nil
+        return tally
     }
 }

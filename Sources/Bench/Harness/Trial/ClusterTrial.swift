@@ -289,10 +289,9 @@ extension ClusterTrial {
         let end = plan.hasCommands ? min(windowEnd, seen.windowStart + seen.measured.windowNanoseconds) : windowEnd
         seen.load?.overtimeNanoseconds = MonotonicClock.now() - end
         if waiting { repeatLosses() }
-        let warningOfLeases = waiting ? testLeases() : nil
+        if waiting { testLeases() }
         load.finish(insisting: waiting && seen.needsFinalReads, environment.interruption)
-        var status = load.status()
-        status.warningOfUntested = status.warningOfUntested ?? warningOfLeases
+        let status = load.status()
         if let warning = status.warningOfLateTries {
             seen.notes.append(warning)
             environment.interruption.warn(warning)

@@ -25,6 +25,7 @@ extension LoadSession {
             }
             load.recorder.availability?.strike(fault, at: MonotonicClock.now())
             noteStrike(fault)
+            abandonedLocks?.noteStrike(fault, at: MonotonicClock.now())
             if fault.isRestart { stakes?.noteRestart() }
             beginProbes()
         }

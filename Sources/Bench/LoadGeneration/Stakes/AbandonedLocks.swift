@@ -2,7 +2,7 @@ import Measurement
 import ProtocolKit
 import Records
 
-/// Locks that a real system grants before faults and after them, and that their holders never release.
+/// Locks that a real system grants before, during and after faults, and that their holders never release.
 ///
 /// A server may restore a lock without its lease, or stop ending leases. All other holders release, which hides that.
 final class AbandonedLocks {
@@ -14,13 +14,21 @@ final class AbandonedLocks {
         /// The client that asks for it. A grant through another node could repair this client's node.
         var rival: Int
         var isFreed = false
+        /// Whether the latest attempt failed although its client got a free lock.
+        var isRefused = false
+    }
+
+    private struct Terms {
+        var lease: UInt64
+        let deadline: UInt64
+        let isEarly: Bool
     }
 
     /// How many each rival gets before the test. A holder may keep a connection.
-    private static let most = 64
+    private static let most = 128
     /// Each holder is a user of its own, since a user's next request may keep its session alive.
     private static let firstHolder = LateRelease.users.upperBound
-    private static let lastLease = UInt64.seconds(1)
+    private static let briefLease = UInt64.seconds(1)
     private static let retryNanoseconds = UInt64.milliseconds(100)
     private static let lookNanoseconds = UInt64.milliseconds(5)
 
@@ -29,12 +37,16 @@ final class AbandonedLocks {
     private let requestsWithLease: (UInt64) -> StakedLock.Requests
     private let rivals: [Int]
     private let lease: UInt64
+    private let briefLease: UInt64
+    /// The shortest lease that the servers have granted.
+    private var leastLease: UInt64
     private var locks: [Lock] = []
     private var holders = 0
     private var takings = 0
     private var hasLeadUp = false
     /// The latest start of a series of locks; nil if there is none.
     private var seriesStart: UInt64?
+    private var latestStrike: UInt64 = 0
     private var isTested = false
     private var isClosed = false
 
@@ -47,25 +59,52 @@ final class AbandonedLocks {
         self.requestsWithLease = requestsWithLease
         requests = requestsWithLease(plan.workload.leaseNanoseconds)
         lease = plan.leaseOfAbandonedLocks
+        briefLease = min(lease, plan.pace.timeout(Self.briefLease))
+        leastLease = plan.workload.leaseNanoseconds
     }
 
     var tally: AbandonedLockTally {
         let early = locks.count(where: \.isFromBeforeTest)
-        return AbandonedLockTally(early: early, late: locks.count - early, freed: locks.count(where: \.isFreed))
+        return AbandonedLockTally(
+            early: early, late: locks.count - early, freed: locks.count(where: \.isFreed),
+            refused: locks.count { $0.isRefused && !$0.isFreed })
     }
 
     // MARK: Holders
 
-    /// Abandons locks of two ages for each of the first faults. A snapshot may have the old ones, and a log the new.
+    /// Abandons locks before each of the first faults.
+    ///
+    /// A snapshot may have the old ones, and a log the new. The brief leases end while a node is away.
     func leadUp(at now: UInt64, windowStart: UInt64) {
         guard !hasLeadUp else { return }
         hasLeadUp = true
-        let times = plan.faults.filter(\.threatensState).prefix(Self.most).flatMap { fault in
-            let distance = windowStart - min(now, windowStart) + fault.afterNanoseconds
-            return [lease / 32, lease / 2].map { distance - min($0, distance) }
+        let distances = plan.faults.filter(\.threatensState).map {
+            windowStart - min(now, windowStart) + $0.afterNanoseconds
         }
-        for time in Set(times).sorted() { requests.setAlarm(now + time) { [self] in abandonEarly(at: $0) } }
+        let sets: [(lead: UInt64, lease: UInt64)] = [
+            (lease / 2, lease), (lease / 32, lease), (briefLease / 4 * 3, briefLease),
+            (briefLease / 4, briefLease),
+        ]
+        for distance in Set(distances).sorted().prefix(Self.most) {
+            for set in sets {
+                requests.setAlarm(now + distance - min(set.lead, distance)) { [self] in
+                    abandonEarly(withLease: set.lease, at: $0)
+                }
+            }
+        }
         if plan.followsEvents { beginSeries(at: now) }
+    }
+
+    /// Abandons locks that a node misses, or learns of while it catches up.
+    func noteStrike(_ fault: Fault, at now: UInt64) {
+        // The sync of a further grant could make up for one that a loss of power is to show as missing.
+        guard !plan.losesPower, OutageStage(after: fault) != nil, now > latestStrike + Self.retryNanoseconds else {
+            return
+        }
+        latestStrike = now
+        for delay in [50, 400].map(UInt64.milliseconds) {
+            requests.setAlarm(now + delay) { [self] in abandonEarly(withLease: lease, throughNextNode: true, at: $0) }
+        }
     }
 
     /// Abandons locks again and again, for a fault that may strike at any time.
@@ -81,43 +120,46 @@ final class AbandonedLocks {
         let elapsed = time - min(time, seriesStart ?? time)
         requests.setAlarm(time + max(lease / 5 * 2, elapsed / 16, Self.retryNanoseconds)) { [self] now in
             guard !isTested, !isClosed else { return }
-            abandonEarly(at: now)
+            abandonEarly(withLease: lease, at: now)
             continueSeries(at: now)
         }
     }
 
-    private func abandonEarly(at now: UInt64) {
+    private func abandonEarly(withLease lease: UInt64, throughNextNode: Bool = false, at now: UInt64) {
         guard !isTested, !isClosed, holders < Self.most * rivals.count else { return }
-        abandon(withLease: lease, until: now + max(lease / 2, plan.pace.timeout(.seconds(2))))
+        let deadline = now + max(lease / 2, plan.pace.timeout(.seconds(2)))
+        abandon(on: Terms(lease: lease, deadline: deadline, isEarly: true), throughNextNode: throughNextNode)
     }
 
     /// Abandons the last locks, which show whether leases from after the faults end.
     func beginTest(at now: UInt64) {
         guard !isTested else { return }
         isTested = true
-        abandon(withLease: min(lease, plan.pace.timeout(Self.lastLease)), until: now + plan.pace.timeout(.seconds(15)))
+        abandon(on: Terms(lease: briefLease, deadline: now + plan.pace.timeout(.seconds(15)), isEarly: false))
     }
 
-    private func abandon(withLease lease: UInt64, until deadline: UInt64) {
+    private func abandon(on terms: Terms, throughNextNode: Bool = false) {
         for rival in rivals {
             takings += 1
-            take(for: rival, as: Self.firstHolder + holders, by: rival, (lease, deadline, !isTested))
+            take(for: rival, as: Self.firstHolder + holders, by: rival + (throughNextNode ? 1 : 0), terms)
             holders += 1
         }
     }
 
-    private func take(
-        for rival: Int, as user: Int, by client: Int, _ terms: (lease: UInt64, deadline: UInt64, isEarly: Bool)
-    ) {
+    private func take(for rival: Int, as user: Int, by client: Int, _ terms: Terms) {
         let number = requests.newLock()
         requestsWithLease(terms.lease).acquire(number, user, client) { [self] release, now in
             guard release != nil || now >= terms.deadline || isClosed else {
+                // A server may refuse short leases.
+                var next = terms
+                next.lease = max(terms.lease, leastLease)
                 return requests.setAlarm(now + Self.retryNanoseconds) { _ in
-                    self.take(for: rival, as: user, by: client + 1, terms)
+                    self.take(for: rival, as: user, by: client + 1, next)
                 }
             }
             takings -= 1
             guard let release else { return }
+            leastLease = min(leastLease, terms.lease)
             let end = now + terms.lease
             locks.append(
                 Lock(number: number, leaseEnd: end, release: release, isFromBeforeTest: terms.isEarly, rival: rival))
@@ -153,6 +195,7 @@ final class AbandonedLocks {
                 return release { then(true, $0) }
             }
             requests.acquire(requests.newLock(), user, client) { [self] release, now in
+                locks[place].isRefused = release != nil
                 if let release { return release { then(false, $0) } }
                 locks[place].rival += 1
                 then(false, now)

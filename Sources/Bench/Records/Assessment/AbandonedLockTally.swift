@@ -7,11 +7,14 @@ package struct AbandonedLockTally: Sendable, Codable, Equatable {
     package let late: Int
     /// How many of all have gone to another user.
     package let freed: Int
+    /// How many of the others were last refused to a client that got a free lock.
+    package let refused: Int
 
-    package init(early: Int, late: Int, freed: Int) {
+    package init(early: Int, late: Int, freed: Int, refused: Int) {
         self.early = early
         self.late = late
         self.freed = freed
+        self.refused = refused
     }
 
     package var hasHeldLock: Bool { freed < early + late }
@@ -20,6 +23,9 @@ package struct AbandonedLockTally: Sendable, Codable, Equatable {
 extension PlannedTrial {
     /// Whether locks are held across faults. Their test may take a lease after the load.
     package var stakesLocks: Bool { family == .locks && !runsInSimulator && faults.contains(where: \.threatensState) }
+
+    /// Whether real servers are tested after the load, for as long as they take to recover.
+    package var testsRealRecovery: Bool { !faults.isEmpty && workload.keyPrefix != nil }
 
     /// Whether holders leave some locks to their leases, if the service's locks end with those.
     package var abandonsLocks: Bool {
@@ -32,6 +38,7 @@ extension PlannedTrial {
         return min(workload.leaseNanoseconds, mayRestart ? Self.longestLeaseWait : pace.timeout(.seconds(4)))
     }
 
-    /// How long such a lock may outlast its lease. An election may restart a lease, and Consul doubles it.
-    package var patienceWithAbandonedLocks: UInt64 { max(pace.timeout(.seconds(45)), 3 * leaseOfAbandonedLocks) }
+    /// How long such a lock may outlast its lease. A server may round a short one up to the load's, an election may
+    /// restart it, and Consul doubles it and then waits for up to a minute.
+    package var patienceWithAbandonedLocks: UInt64 { .seconds(60) + 3 * workload.leaseNanoseconds }
 }

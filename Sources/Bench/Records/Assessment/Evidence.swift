@@ -60,9 +60,12 @@ struct Evidence {
     }
 
     private func endlessLease(_ load: LoadObservation) -> String? {
-        guard load.abandonedLocks?.hasHeldLock == true else { return nil }
+        guard let tally = load.abandonedLocks, tally.hasHeldLock else { return nil }
+        guard tally.refused > 0 else { return "not even free locks were granted when the end of leases was tested" }
         let time = DurationText.write(record.plan.patienceWithAbandonedLocks)
+        let mayHaveNone = tally.freed == 0 && record.plan.isFromFile
         return "after the faults, a lock that its holder never released was still held \(time) after its lease"
+            + (mayHaveNone ? "; if no lock is meant to end with its lease, add 'leases: false' to the file" : "")
     }
 
     private func untestedLeases(_ load: LoadObservation) -> String? {

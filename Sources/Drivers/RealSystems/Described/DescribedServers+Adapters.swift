@@ -51,11 +51,10 @@ extension DescribedServers {
         }
     }
 
-    var replaceAdapters: (() -> Void)? {
+    var pauseAdapters: ((UInt64) -> Void)? {
         guard system.hasAdapters else { return nil }
-        return { [self] in
-            let patience = Patience(nanoseconds: system.file.startNanoseconds) { [request] in request.isCancelled }
-            adapters.value?.replaceAll(within: patience)
+        return { [self] time in
+            adapters.value?.pauseAll(during: Patience(nanoseconds: time) { [request] in request.isCancelled })
         }
     }
 

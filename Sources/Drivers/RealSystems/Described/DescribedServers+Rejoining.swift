@@ -46,6 +46,11 @@ extension DescribedServers {
         return layout != nil && endpoints.count > 1 && (!request.plan.faults.isEmpty || hasUnloadedReplicas)
     }
 
+    /// A server may refuse a shorter lease than the load's. A probe's lock may stay until its lease ends.
+    var millisecondsOfProbedLease: Int {
+        min(max(Int(request.plan.workload.leaseNanoseconds / 1_000_000), 1_000), 60_000)
+    }
+
     var lacksNode: Bool { rejoining.value.absence != nil }
 
     private var probes: [Probe] {
@@ -171,7 +176,7 @@ extension DescribedServers {
             // No other request has this lock, so it must be granted.
             var request = Request(.acquire, Bytes("p\(Int.random(in: 1_000..<1_000_000_000))"))
             request.owner = "test-0"
-            request.leaseMilliseconds = 1_000
+            request.leaseMilliseconds = millisecondsOfProbedLease
             return request
         }
     }

@@ -16,12 +16,15 @@ protocol DescribedService: Service {
     typealias Client = (Operation, Call<Result>) -> Void
 
     static func promise(named name: String) -> Promise?
+    /// Adds what the file's other keys say, and what a built-in driver's own promise does.
+    static func complete(_ promise: inout Promise, from setup: SystemSetup, lent: Promise?)
     static func client(_ carrier: any Carrier, of servers: DescribedServers, _ promise: Promise, seed: UInt64) -> Client
     /// The operation of ``ProbingDriver``; nil if the service has none.
     static func probe(of servers: DescribedServers) -> Operation?
 }
 
 extension DescribedService {
+    static func complete(_ promise: inout Promise, from setup: SystemSetup, lent: Promise?) {}
     static func probe(of servers: DescribedServers) -> Operation? { nil }
 }
 
@@ -43,6 +46,10 @@ extension KeyValueService: DescribedService {
 extension LockService: DescribedService {
     static func promise(named name: String) -> LockPromise? {
         LockPromise(exclusion: .withinLeases, order: .any, isFenced: name == "fenced")
+    }
+
+    static func complete(_ promise: inout LockPromise, from setup: SystemSetup, lent: LockPromise?) {
+        promise.isKeptAlive = !setup.file.hasLeases || !LockSource.endsWithLease(lent ?? promise)
     }
 
     static func client(_ carrier: any Carrier, of servers: DescribedServers, _ promise: LockPromise, seed: UInt64)
@@ -73,9 +80,10 @@ struct DescribedSystem<ProvidedService: DescribedService>: ConfiguredSystem, Slo
 
     init(_ setup: SystemSetup) throws(OptionError) {
         let lent = setup.lender.flatMap { $0.anyPromise as? ProvidedService.Promise }
-        guard let promise = setup.promise.flatMap(ProvidedService.promise) ?? lent else {
+        guard var promise = setup.promise.flatMap(ProvidedService.promise) ?? lent else {
             throw .unsuitable("it needs a promise", system: setup.file.name)
         }
+        ProvidedService.complete(&promise, from: setup, lent: lent)
         (self.setup, self.promise) = (setup, promise)
     }
 

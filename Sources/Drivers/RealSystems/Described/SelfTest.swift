@@ -51,6 +51,9 @@ struct SelfTest {
         } catch {
             attempts.misfitSince = error.isMisfit ? attempts.misfitSince ?? start : nil
             var text = servers.adapters.value?.describe(error.node, error.text) ?? error.text
+            if servers.system.file.portsOnHosts != nil {
+                text += "\n  on hosts, a server must admit clients that don't come from its loopback address"
+            }
             // Each attempt has another key.
             let isLittering = test.hasWritten && servers.layout == nil
             if isLittering { text += "\n  the key \(servers.prefix)\(test.name) may be left on the servers" }
@@ -163,8 +166,8 @@ struct SelfTest {
 
     private mutating func testLock() throws(Setback) {
         var (first, second) = (Request(.acquire, name), Request(.acquire, name))
-        (first.owner, first.leaseMilliseconds) = ("test-1", 10_000)
-        (second.owner, second.leaseMilliseconds) = ("test-2", 1_000)
+        (first.owner, first.leaseMilliseconds) = ("test-1", max(10_000, servers.millisecondsOfProbedLease))
+        (second.owner, second.leaseMilliseconds) = ("test-2", servers.millisecondsOfProbedLease)
         let grant = try askAny(first)
         guard case .success(.done(let token)) = grant else { throw setback(grant, "the lock is free") }
         let release = CarriedLocks.release(of: first, token: token)

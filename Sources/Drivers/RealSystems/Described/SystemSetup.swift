@@ -43,14 +43,10 @@ struct SystemSetup: Sendable {
     }
 
     /// Whether a release needs the token of its grant.
-    var releasesByToken: Bool { variables(in: .release)?.contains("TOKEN") ?? false }
-
-    /// Whether an acquisition tells the servers its lease.
-    var sendsLeases: Bool { variables(in: .acquire)?.contains { $0.hasPrefix("LEASE_") } ?? true }
-
-    /// Nil unless the file describes such an HTTP request.
-    private func variables(in verb: SystemFile.Verb) -> [String]? {
-        http?.requests[verb].map { [$0.path, $0.headers, $0.body].flatMap { $0?.variables ?? [] } }
+    var releasesByToken: Bool {
+        http?.requests[.release].map {
+            [$0.path, $0.headers, $0.body].contains { $0?.variables.contains("TOKEN") == true }
+        } ?? false
     }
 
     /// The variables that describe one node.

@@ -72,15 +72,11 @@ final class Adapters: @unchecked Sendable {  // only the trial's thread uses the
         }
     }
 
-    /// Kills all, and starts new ones. One that doesn't get ready stays down, since its node may be.
-    func replaceAll(within patience: Patience) {
-        for place in groups.indices { groups[place] = nil }
-        for place in groups.indices { groups[place] = try? start(place) }
-        let isStarting = { [self] (place: Int) in
-            groups[place].map { $0.status == nil } == true && !network.isReady(place)
-        }
-        while groups.indices.contains(where: isStarting), !patience.isOver { Pause.milliseconds(10) }
-        for place in groups.indices where !network.isReady(place) { groups[place] = nil }
+    /// Lets all stand still, as a holder that hangs does.
+    func pauseAll(during pause: Patience) {
+        for group in groups { group?.send(SIGSTOP) }
+        while !pause.isOver { Pause.milliseconds(10) }
+        for group in groups { group?.send(SIGCONT) }
     }
 
     /// The variable with an adapter's place.

@@ -140,9 +140,8 @@ protocol ServerGroup: AnyObject, Sendable {
     var removesData: Bool { get }
     /// See `DeploymentAbilities.pinsClients`.
     var pinsClients: Bool { get }
-    /// For the next two, see `DeploymentAbilities`.
-    var sendsLeases: Bool { get }
-    var replaceAdapters: (() -> Void)? { get }
+    /// See `DeploymentAbilities.pauseAdapters`.
+    var pauseAdapters: ((UInt64) -> Void)? { get }
 
     func status(of member: Int, _ seat: Seat, _ call: Call<MemberStatus>)
     /// Asks a member something that changes nothing, and says whether it serves.
@@ -188,8 +187,7 @@ protocol ServerGroup: AnyObject, Sendable {
 extension ServerGroup {
     var removesData: Bool { true }
     var pinsClients: Bool { false }
-    var sendsLeases: Bool { true }
-    var replaceAdapters: (() -> Void)? { nil }
+    var pauseAdapters: ((UInt64) -> Void)? { nil }
     var findings: [JudgedProperty] { [] }
     func join(_ control: Control) throws {}
     func check() throws {}

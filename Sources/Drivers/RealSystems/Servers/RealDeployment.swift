@@ -179,8 +179,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
             surround: surround, redirectClients: prepareFinalReads,
             invitation: invitation, shared: self as? any SharedDeployment)
         abilities.pinsClients = servers.pinsClients
-        abilities.sendsLeases = servers.sendsLeases
-        abilities.replaceAdapters = servers.replaceAdapters
+        abilities.pauseAdapters = servers.pauseAdapters
         abilities.presenceProbes = { [direct, control] in direct.presenceProbes(control) }
         if let managed = cluster.value as? ManagedCluster {
             abilities.dataFolder = managed.folder

@@ -13,7 +13,12 @@ struct AbandonedLockTests {
         case renewsLeases
         /// The node of client 1 is down for good, which is sound too.
         case deadNode
+        /// It grants no lease below ten seconds, which is sound too.
+        case refusesShortLeases
         case restoresNoLeases
+        /// A lease that has ended while the server was down comes back without an end.
+        case revivesEndedLeases
+        case keepsMissedLocks
         case endsNoLaterLease
         case oneNodeRestoresNoLeases
     }
@@ -21,6 +26,7 @@ struct AbandonedLockTests {
     /// A lock server in virtual time, which restarts after three seconds. It refuses a busy lock after a second.
     private final class Server {
         static let restart = UInt64.seconds(3)
+        static let outage = UInt64.seconds(2)..<restart
         let flaw: Flaw
         var now: UInt64 = 0
         var holds: [UInt16: (since: UInt64, lease: UInt64)] = [:]
@@ -43,6 +49,8 @@ struct AbandonedLockTests {
             case (.renewsLeases, true): Self.restart + 2 * hold.lease
             case (.restoresNoLeases, true), (.endsNoLaterLease, false): .max
             case (.oneNodeRestoresNoLeases, true) where client % 3 == 1: .max
+            case (.revivesEndedLeases, _) where Self.outage.contains(hold.since + hold.lease): .max
+            case (.keepsMissedLocks, _) where Self.outage.contains(hold.since): .max
             default: hold.since + hold.lease
             }
         }
@@ -52,6 +60,7 @@ struct AbandonedLockTests {
         ) {
             let isBusy = holds[lock].map { now < end(of: $0, for: client) } ?? false
             let isDown = flaw == .deadNode && client % 3 == 1 && now > Self.restart
+            if flaw == .refusesShortLeases, lease < .seconds(10) { return alarms.append((now, { then(nil, $0) })) }
             guard !isBusy, !isDown else { return alarms.append((now + .seconds(1), { then(nil, $0) })) }
             holds[lock] = (now, lease)
             let release: StakedLock.Release = { [self] done in
@@ -82,19 +91,22 @@ struct AbandonedLockTests {
         let plan = try plan("2s kill 0", "3s restart 0")
         let locks = AbandonedLocks(plan, rivals: [0, 1, 2], requestsWithLease: server.requests)
         locks.leadUp(at: 0, windowStart: 0)
+        server.run(until: Server.outage.lowerBound)
+        locks.noteStrike(try #require(plan.faults[0].form), at: server.now)
         server.run(until: .seconds(5))
         var areServed: Bool?
         locks.beginTest(at: server.now)
         locks.awaitLeases(at: server.now, patience: plan.patienceWithAbandonedLocks) { visits in
             visits.run(at: server.now) { areServed = $0 }
         }
-        server.run(until: .seconds(70))
-        let isSound = [.none, .renewsLeases, .deadNode].contains(flaw)
+        server.run(until: .seconds(170))
+        let isSound = [.none, .renewsLeases, .deadNode, .refusesShortLeases].contains(flaw)
         #expect(areServed == isSound && locks.tally.hasHeldLock != isSound)
-        #expect(locks.tally.early == 6 && locks.tally.late == 3)
+        #expect(locks.tally.early == 18 && locks.tally.late == 3)
+        #expect((locks.tally.refused == 0) == isSound)
         var isClosed = false
         locks.close { isClosed = true }
-        server.run(until: .seconds(71))
+        server.run(until: .seconds(171))
         #expect(isClosed && server.holds.isEmpty)
     }
 
@@ -107,7 +119,7 @@ struct AbandonedLockTests {
             server.run(until: .seconds(second))
             #expect(server.holds.values.contains { server.now < $0.since + $0.lease })
         }
-        server.run(until: .seconds(36_000))
-        #expect(locks.tally.early == 64)
+        server.run(until: .seconds(360_000))
+        #expect(locks.tally.early == 128)
     }
 }

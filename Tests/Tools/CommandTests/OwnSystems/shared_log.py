@@ -17,7 +17,7 @@ $WAY says what a restarted node lacks of the rows that it had applied:
 - timeless: nothing, but no lease ends that it grants from then on.
 - slow: nothing, but each node takes 50 ms for a request.
 
-A lease is a number of milliseconds, `none`, or `process-PID` for as long as that process runs.
+A lease is a number of milliseconds, `none`, or `heartbeat-ID` for 3 s from that file's latest change.
 """
 
 import fcntl
@@ -108,10 +108,10 @@ def take_or_release(key, owner, lease_ms):
     holder, end = data.get(key) or (None, 0)
     if lease_ms == "0":
         return ({key: None}, (200, "")) if holder == owner else ({}, (409, ""))
-    if os.path.exists(end) if isinstance(end, str) else end > time.time():
+    if (os.path.getmtime(end) + 3 if isinstance(end, str) else end) > time.time():
         return {}, (409, "")
-    if lease_ms.startswith("process-"):
-        return {key: (owner, f"/proc/{lease_ms.removeprefix('process-')}/cwd")}, (200, "")
+    if lease_ms.startswith("heartbeat-"):
+        return {key: (owner, lease_ms)}, (200, "")
     is_endless = lease_ms == "none" or (way == "timeless" and rows)
     return {key: (owner, math.inf if is_endless else time.time() + int(lease_ms) / 1000)}, (200, "")
 
