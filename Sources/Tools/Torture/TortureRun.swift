@@ -40,6 +40,7 @@ package struct TortureRun {
             in: scheduler.environment.dataFolder, capacity: 64, roomForDoubts: 8)
         let pool = RoundPool(scheduler, options)
         defer { pool.drain() }
+        progress("running the first round")
         let summaries = try search(in: pool, interruption, progress).map { search in
             let shrinker = Shrinker(
                 pool: pool, mostDown: search.subject.tolerance.mostDown, runsAlone: search.runsAlone,

@@ -117,6 +117,16 @@ extension MatrixExpansion {
         return fits ? nil : end + usual
     }
 
+    /// A lock whose release is lost stays held for its lease. Nil unless a user's lock needs a longer window for that.
+    func windowForLeases(of trial: PlannedTrial) -> UInt64? {
+        let faults = matrix.faults.map(\.value)
+        let lease = trial.workload.leaseNanoseconds
+        guard trial.isFromFile, trial.family == .locks, lease <= PlannedTrial.longestLeaseWait else { return nil }
+        guard faults.allSatisfy({ $0.cue == nil && $0.origin == nil && !$0.strikesHolder }) else { return nil }
+        guard let end = faults.map(\.end).max(), end <= .seconds(3_600) else { return nil }
+        return max(trial.windowNanoseconds, end + lease + .seconds(3))
+    }
+
     /// A stale read needs hot keys, but the load would overwrite those before a loss of power shows an older loss.
     func addColdKeys(to one: inout TrialMatrix, of entries: [CatalogueEntry]) throws(ScenarioError) {
         let areStores = entries.allSatisfy {
@@ -246,4 +256,9 @@ extension PlannedTrial {
         (isSimulated, roundTripNanoseconds, jitterNanoseconds, linkBytesPerSecond) = (nil, nil, nil, nil)
         (regions, syncLatency, diskBytesPerSecond, capacity) = (nil, nil, nil, nil)
     }
+}
+
+extension TimedFault {
+    /// Also true of a phrase such as `kill holder for 1s`, which is yet to be expanded.
+    var strikesHolder: Bool { text.split(separator: " ").dropFirst().first == "holder" }
 }

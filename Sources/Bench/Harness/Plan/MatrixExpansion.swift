@@ -165,9 +165,10 @@ struct MatrixExpansion {
         if one.inFlight.isEmpty, let depth = entry.client?.loadDefaults.inFlight { trial.inFlight = depth }
         trial.workload.seed = trial.seed
         if !one.has(.duration), let window = windowForFaults { trial.windowNanoseconds = window }
+        if !one.has(.duration), let window = windowForLeases(of: trial) { trial.windowNanoseconds = window }
         if subject.hasThreads, one.clients.isEmpty { trial.clients = TrialDefaults.threads }
         // Each client may need a process of its own, so that a fault can strike it.
-        let strikesHolder = matrix.faults.contains { $0.value.text.split(separator: " ").dropFirst().first == "holder" }
+        let strikesHolder = matrix.faults.contains(where: \.value.strikesHolder)
         if entry.file != nil, strikesHolder, one.clients.isEmpty { trial.clients = 4 }
         try setArrivals(of: &trial, one)
         try setPopulation(of: &trial, one, entry)

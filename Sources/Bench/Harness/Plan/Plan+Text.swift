@@ -26,7 +26,13 @@ extension Plan {
             + "\n\(turns)\(count), about \(Quantity.describe(nanoseconds: estimatedNanoseconds))"
             + (most.map { ", or up to \($0) times that until the throughput is precise" } ?? "")
             + (hasFurtherLosses ? ", and up to 10 minutes for each trial's further losses of power" : "")
-            + (testsLocksLater ? ", and more to wait out a lease" + wordsOfRepeat : "")
+            + wordsOfLaterTests
+    }
+
+    private var wordsOfLaterTests: String {
+        if testsLocksLater { return ", and more to wait out a lease" + wordsOfRepeat }
+        let testsRecovery = !hasFurtherLosses && trials.contains { $0.isFromFile && !$0.faults.isEmpty }
+        return testsRecovery ? ", and more to test the recovery" : ""
     }
 
     private var wordsOfRepeat: String {

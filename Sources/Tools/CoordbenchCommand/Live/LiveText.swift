@@ -29,8 +29,8 @@ enum LiveText {
     static func line(of moment: LiveMoment, width: Int) -> String {
         let window = moment.trial.windowNanoseconds
         // Further losses of power follow the window, and their number isn't known. A lease may have to run out.
-        let waitsForLease = moment.trial.stakesLocks
-        let isOpenEnded = moment.progress?.stage == .judging && (moment.trial.losesPower || waitsForLease)
+        let testsRecovery = moment.trial.losesPower || moment.trial.stakesLocks || moment.trial.testsRealRecovery
+        let isOpenEnded = moment.progress?.stage == .judging && testsRecovery
         var parts: [Part] = []
         if let progress = moment.progress {
             if progress.stage == .measuring, progress.elapsedNanoseconds > window {
@@ -40,10 +40,13 @@ enum LiveText {
                 parts.append(
                     Part(text: "\(seconds(progress.elapsedNanoseconds))/\(seconds(window)) s", rank: 4))
             } else {
-                let stage = isOpenEnded ? "testing recovery" : progress.stage.rawValue
-                parts.append(Part(text: "\(stage), \(moment.elapsedNanoseconds / 1_000_000_000) s so far", rank: 2))
+                let test = moment.trial.family == .locks ? "testing recovery and leases" : "testing recovery"
+                let stage = isOpenEnded ? test : progress.stage.rawValue
+                let time = moment.elapsedNanoseconds / 1_000_000_000
+                parts.append(Part(text: "\(stage), \(time) s so far", rank: isOpenEnded ? 0 : 2))
             }
-            parts += figures(progress)
+            // The load's figures no longer change.
+            if !isOpenEnded { parts += figures(progress) }
         } else {
             parts.append(Part(text: "\(seconds(moment.elapsedNanoseconds)) s", rank: 3))
         }

@@ -2,7 +2,7 @@ import Records
 import Testing
 import Tier
 
-@Suite("Leases must end after faults", .needs("python3"), .slow, .takingTurns, .serialized)
+@Suite("Leases must end after faults", .needs("python3"), .slow, .takingTurns, .serialized, .timeLimit(.minutes(10)))
 struct LeaseEndTests {
     private static let flags = "--think 5ms --warm-up 0s --duration 3s --lease 3s --fault '1s kill 1 for 500ms'"
 
@@ -14,10 +14,13 @@ struct LeaseEndTests {
         """
     }
 
-    private func run(way: String, client: String) async throws -> (record: TrialRecord, text: String) {
+    private func run(way: String, client: String, leases: Bool = true) async throws -> (
+        record: TrialRecord, text: String
+    ) {
         let text = """
             service: lock
             promise: exclusive
+            leases: \(leases)
             options: {way: \(way)}
             nodes: 3
             start: \(OwnSystem.python("shared_log.py"))
@@ -28,6 +31,13 @@ struct LeaseEndTests {
         return (try #require(run.records.first, "\(run.result.testDescription)"), run.result.testDescription)
     }
 
+    @Test("the default window outlasts a lease whose release a fault has lost")
+    func window() async throws {
+        let text = "service: lock\npromise: exclusive\nstart: sleep 1\nclient: {adapter: cat}\n"
+        let result = try await OwnSystem.run(text, "--fault '1s kill 0 for 1s' --dry-run").result
+        #expect(result.output.contains(" 15 s"), "\(result.testDescription)")
+    }
+
     @Test(
         "one node with endless leases gets no pass", .enabled(if: Tier.isAll),
         arguments: [("endless", "$LEASE_MS"), ("timeless", "$LEASE_MS"), ("endless", "3000")])
@@ -36,15 +46,15 @@ struct LeaseEndTests {
         #expect(record.verdict.reason?.contains("never released was still held") == true, "\(text)")
     }
 
-    @Test("locks without leases pass, with a word on that", .enabled(if: Tier.isAll))
-    func noLeases() async throws {
-        let (record, text) = try await run(way: "sound", client: Self.requests(lease: "none"))
-        #expect(record.verdict.isCorrect && record.untestedProperty == "the end of leases", "\(text)")
+    @Test("locks without leases pass only if the file says so", .enabled(if: Tier.isAll), arguments: [true, false])
+    func noLeases(leases: Bool) async throws {
+        let (record, text) = try await run(way: "sound", client: Self.requests(lease: "none"), leases: leases)
+        #expect(leases ? record.verdict.reason?.contains("leases: false") == true : record.verdict.isCorrect, "\(text)")
     }
 
-    @Test("a library may keep its locks for as long as it runs", .enabled(if: Tier.isAll))
+    @Test("a library may renew its locks for as long as it runs", .enabled(if: Tier.isAll))
     func sessions() async throws {
-        let (record, text) = try await run(way: "sound", client: "adapter: \(OwnSystem.python("session_adapter.py"))")
+        let (record, text) = try await run(way: "sound", client: "adapter: \(OwnSystem.python("renewing_adapter.py"))")
         #expect(record.verdict.isCorrect && record.untested == nil, "\(text)")
     }
 }
