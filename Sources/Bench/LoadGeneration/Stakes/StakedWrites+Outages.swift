@@ -41,8 +41,8 @@ extension StakedWrites {
     /// Enough for two outages of several seconds. Later ones get the keys that take their place.
     private static var setsOfOldKeys: Int { 16 }
 
-    /// Enough for the first third of a second of an outage.
-    private static var setsOfReadKeys: Int { 4 }
+    /// Enough for one outage. A node that is cut off may keep up for a while.
+    private static var setsOfReadKeys: Int { 8 }
 
     /// Replicas that may lag get more than this; see ``ReplicaStakes``.
     private var stakesOutages: Bool { probes == nil && plan.nodes > 1 && plan.workload.keyPrefix != nil }
@@ -69,10 +69,16 @@ extension StakedWrites {
 
     /// A node may keep a value, or a key's absence, in a cache that it doesn't clear when it catches up.
     private func readOldKeys() {
-        guard !isSettled else { return }
+        let changes = outage.oldChanges.prefix(Self.setsOfReadKeys * oldKeysInSet)
         // Neighbouring clients use neighbouring nodes.
-        for change in outage.oldChanges.prefix(Self.setsOfReadKeys * oldKeysInSet) {
-            for client in 0..<plan.nodes { send(change.read, client) { _ in } }
+        for client in 0..<plan.nodes { read(changes, by: client) }
+    }
+
+    /// One at a time, since the server may be slow. The latest are the surest to change while the node is away.
+    private func read(_ changes: ArraySlice<Stake>, by client: Int) {
+        guard !isSettled, let change = changes.last else { return }
+        send(change.read, client) { [self] receipt in
+            if receipt != nil { read(changes.dropLast(), by: client) }
         }
     }
 
