@@ -21,7 +21,8 @@ extension RedisNodes {
         let refusals = secretive.map { DataDigest(server: $0.endpoint, refusal: Self.hiddenReplicas) }
         guard nodes.count > 1 else { return refusals }
         let keys = plan.subject.sharesServers ? possibleKeys : nil
-        return refusals + nodes.compactMap { digest(of: $0, keys: keys, control) }
+        let copies = nodes.compactMap { node in digest(of: node, keys: keys, control).map { (node: node, digest: $0) } }
+        return refusals + (keys == nil ? copies.map(\.digest) : addingHiddenLinks(to: copies, control))
     }
 
     /// Nil if the server is down.

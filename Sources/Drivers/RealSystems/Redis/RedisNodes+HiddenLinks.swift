@@ -1,4 +1,8 @@
 import Deployments
+import LoadGeneration
+import LoopbackRuntime
+import Measurement
+import ProtocolKit
 import RESP
 import RESPServers
 
@@ -31,6 +35,41 @@ extension RedisNodes {
             throw DeploymentError("it answers neither INFO nor CLUSTER NODES for this login")
         }
         return lines.first { $0.id == own.idOfPrimary }?.node
+    }
+
+    /// Lets each replica that hides its link show a new write of its primary instead.
+    func addingHiddenLinks(to copies: [(node: RedisNode, digest: DataDigest)], _ control: Control) -> [DataDigest] {
+        var digests = copies.map(\.digest)
+        let hidden = digests.indices.filter { !digests[$0].hasToldRole && digests[$0].refusal == nil }
+        for (shard, places) in hidden.orderedGroups(by: { digests[$0].shard }) {
+            let primary = copies.first { $0.digest.shard == shard && $0.digest.identityOfPrimary != nil }?.node
+            let replicas = places.map { copies[$0].node }
+            let linked = primary.map { followers(among: replicas, of: $0, shard: Int(shard) ?? 0, control) }
+            for place in places {
+                digests[place].hasToldRole = true
+                guard linked?.contains(copies[place].node.endpoint.address) != true else { continue }
+                digests[place].lapse = primary == nil ? "had no primary" : "didn't show a new write of its primary"
+            }
+        }
+        return digests
+    }
+
+    private func followers(among replicas: [RedisNode], of primary: RedisNode, shard: Int, _ control: Control) -> Set<
+        SocketAddress
+    > {
+        // `clean` knows such names, and the watch over the memory uses the first ones.
+        guard let key = keys(named: "room", on: shard, count: RedisRoom.keysNeeded + 1).last else { return [] }
+        let value = "\(UInt64.random(in: 0 ... .max))"
+        _ = try? pipeline([["SET", key, value, "PX", "10000"]], to: primary, control)
+        defer { _ = try? pipeline([["DEL", key]], to: primary, control) }
+        let read = (topology.value.mode == .cluster ? [["READONLY"]] : []) + [["GET", key]]
+        let patience = Patience(nanoseconds: .seconds(2), isCancelled: control.isCancelled)
+        var behind = replicas
+        while !behind.isEmpty, !patience.isOver {
+            Pause.milliseconds(20)
+            behind.removeAll { (try? pipeline(read, to: $0, control))?.last?.text == value }
+        }
+        return Set(replicas.map(\.endpoint.address)).subtracting(behind.map(\.endpoint.address))
     }
 
     /// Nil if neither the cluster nor a Sentinel says.

@@ -46,8 +46,8 @@ struct ReplicaComparison: Sendable {
     private static let patienceAfterFaults = UInt64.seconds(60)
 
     private static let hiddenRole =
-        "didn't say whether it is a primary or follows one, which the login may lack a right for"
-    private static let advice = "; a pass needs that mended, or the server left out of --connect"
+        "didn't say whether it is a primary or follows one"
+    private static let advice = "; there is no pass while this lasts"
 
     private static let adviceOnDelay =
         "; a delayed replica may reconnect only after its delay, so leave it out of --connect"

@@ -217,7 +217,7 @@ struct RunningReplicaTests {
         "a replica that never could be checked gets no pass, unless it shows the load's writes", .needs("redis-server"),
         .enabled(if: Tier.isAll),
         arguments: [
-            ("redis-server-lock", "-info", "didn't say"), ("redis", "-get", "showed no data"), ("redis", "-info", ""),
+            ("redis-server-lock", "-info", ""), ("redis", "-get", "showed no data"), ("redis", "-info", ""),
         ])
     func neverChecked(system: String, rule: String, sign: String) async throws {
         try await OwnServers.with { own in
@@ -243,7 +243,7 @@ struct RunningReplicaTests {
             let command = isHarmed ? "redis-cli -p \(replica) replicaof 127.0.0.1 \(try own.port())" : "true"
             try await drill(
                 "\(system) --connect 127.0.0.1:\(primary),127.0.0.1:\(replica)", command: command,
-                harming: isHarmed ? replica : nil, sign: "had different data")
+                harming: isHarmed ? replica : nil, sign: "didn't show a new write")
         }
     }
 
@@ -258,7 +258,7 @@ struct RunningReplicaTests {
             for port in ports { try await own.shell("redis-cli -p \(port) acl setuser default -info") }
             try await drill(
                 "--connect 127.0.0.1:\(ports[0])", command: isHarmed ? stopFollowing(ports[4]) : "true",
-                harming: isHarmed ? ports[4] : nil, sign: "had different data")
+                harming: isHarmed ? ports[4] : nil, sign: "didn't show a new write")
         }
     }
 
@@ -280,7 +280,7 @@ struct RunningReplicaTests {
             }
             try await drill(
                 "--connect redis://app:pw@127.0.0.1:\(sentinel)", command: isHarmed ? stopFollowing(replica) : "true",
-                harming: isHarmed ? replica : nil, sign: "had different data")
+                harming: isHarmed ? replica : nil, sign: "didn't show a new write")
         }
     }
 
