@@ -70,8 +70,10 @@ extension StakedWrites {
     /// A node may keep a value, or a key's absence, in a cache that it doesn't clear when it catches up.
     private func readOldKeys() {
         let changes = outage.oldChanges.prefix(Self.setsOfReadKeys * oldKeysInSet)
+        // A cache may admit a key only when it is read again.
+        let reads = changes.flatMap { [$0, $0, $0] }
         // Neighbouring clients use neighbouring nodes.
-        for client in 0..<plan.nodes { read(changes, by: client) }
+        for client in 0..<plan.nodes { read(reads[...], by: client) }
     }
 
     /// One at a time, since the server may be slow. The latest are the surest to change while the node is away.
