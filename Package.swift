@@ -486,8 +486,8 @@ let package = Package(
         .testTarget(
             name: "RealSystemsTests",
             dependencies: [
-                "ByteCoding", "Harness", "Health", "InputFiles", "KeyValue", "LoadGeneration", "LoopbackRuntime",
-                "ProtocolKit", "RealSystems", "Records",
+                "ByteCoding", "Harness", "Health", "InputFiles", "KeyValue", "LoadGeneration", "Locking",
+                "LoopbackRuntime", "ProtocolKit", "RealSystems", "Records",
                 "SystemFiles", "Transactional", "Watching", "Workload",
             ], path: "Tests/Drivers/RealSystemsTests", swiftSettings: tests),
         .testTarget(

@@ -25,8 +25,8 @@ public struct DeploymentAbilities {
     package var presentAddresses: [String]?
     /// Whether clients stay with a member that fails, because the promise holds only then.
     package var pinsClients = false
-    /// Pauses the processes with the clients' library for a time, and returns after that.
-    package var pauseAdapters: ((_ nanoseconds: UInt64) -> Void)?
+    /// Stops or resumes the processes that hold abandoned locks, since a library may renew its locks while it runs.
+    package var setHolders: ((HolderState) -> Void)?
     /// The number of the election that the latest leader to be found has won; nil if the members don't say.
     package var term: (() -> UInt64?)?
     /// Whether a restarted member takes connections. Without it, a member does as soon as its restart is applied.

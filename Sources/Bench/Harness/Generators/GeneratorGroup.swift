@@ -68,7 +68,8 @@ package final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind 
         case .stake(let fault): for session in sessions(first: true) { session.stake(before: fault) }
         case .probeLock(let client): for session in sessions(first: true) { session.probeLock(by: client) }
         case .testRecovery(let isWide): for session in sessions(first: true) { session.testRecovery(isWide: isWide) }
-        case .testLeases(let patience): for session in sessions(first: true) { session.testLeases(within: patience) }
+        case .abandonLastLocks: for session in sessions(first: true) { session.abandonLastLocks() }
+        case .testLeases: for session in sessions(first: true) { session.testLeases() }
         case .beginBlackout: for session in sessions { session.beginBlackout() }
         case .writeInBlackout(let role): for session in sessions(first: true) { session.writeInBlackout(role) }
         case .writeInRow(let time): for session in sessions(first: true) { session.writeInRow(for: time) }

@@ -14,7 +14,8 @@ package enum LoadOrder: Sendable, Codable {
     case stake(before: Int)
     case probeLock(client: Int)
     case testRecovery(isWide: Bool)
-    case testLeases(withinNanoseconds: UInt64)
+    case abandonLastLocks
+    case testLeases
     /// The next six are for the time in which all nodes are about to lose power.
     case beginBlackout
     case writeInBlackout(BlackoutRole)

@@ -3,7 +3,6 @@ import LoadGeneration
 import LoopbackRuntime
 import Measurement
 import ProtocolKit
-import Records
 
 extension TrialLoad: BlackoutLoad {
     /// How long the next operation of the load may take to end, and how long all may take. Some wait at a paused node.
@@ -59,13 +58,10 @@ extension TrialLoad {
         return !status().lacksRewrites
     }
 
-    /// Waits until the abandoned locks have gone to others, or one has outlasted its lease by a time.
-    ///
-    /// - Returns: nil if none are abandoned, or after a request to stop.
-    func testLeases(within patience: UInt64, _ interruption: Interruption) -> AbandonedLockTally? {
-        guard !interruption.isRequested else { return nil }
-        ask(.testLeases(withinNanoseconds: patience), parts: 1)
+    /// Gives an order for the test of leases, and waits until it has been carried out.
+    func awaitTest(_ order: LoadOrder, _ interruption: Interruption) {
+        guard !interruption.isRequested else { return }
+        ask(order, parts: 1)
         while status().isTestingRecovery, !interruption.isRequested { Pause.milliseconds(5) }
-        return interruption.isRequested ? nil : status().abandonedLocks
     }
 }

@@ -34,18 +34,25 @@ extension LoadSession {
         }
     }
 
-    /// Lets rivals ask for the ``AbandonedLocks``, once no other lock is held. The load must be at rest.
-    package func testLeases(within patience: UInt64) {
+    /// Takes the last ``AbandonedLocks``, once no other lock is held. The load must be at rest.
+    package func abandonLastLocks() {
         loop.perform { [self] in
             guard let abandonedLocks else { return }
             recovery.isRunning = true
-            abandonedLocks.beginTest(at: MonotonicClock.now())
+            abandonedLocks.endSeries()
             settleAll { [unowned self] in
-                abandonedLocks.awaitLeases(at: MonotonicClock.now(), patience: patience) { [unowned self] visits in
-                    recovery.visits = visits
-                    visits.run(at: MonotonicClock.now()) { [unowned self] _ in visit([]) }
-                }
+                abandonedLocks.abandonLast(at: MonotonicClock.now()) { [unowned self] in visit([]) }
             }
+        }
+    }
+
+    /// Lets rivals ask for all of them.
+    package func testLeases() {
+        loop.perform { [self] in
+            guard let visits = abandonedLocks?.visits(at: MonotonicClock.now()) else { return }
+            recovery.isRunning = true
+            recovery.visits = visits
+            visits.run(at: MonotonicClock.now()) { [unowned self] _ in visit([]) }
         }
     }
 

@@ -27,9 +27,12 @@ final class AbandonedLocks {
     /// How many each rival gets before the test. A holder may keep a connection.
     private static let most = 128
     /// Each holder is a user of its own, since a user's next request may keep its session alive.
-    private static let firstHolder = LateRelease.users.upperBound
+    private static let firstHolder = PlannedTrial.firstAbandoningUser
+    /// They ask for a lock that a rival has just taken over.
+    static let secondRivals = LateRelease.users.upperBound..<LateRelease.users.upperBound + Visits.mostUsers
     private static let briefLease = UInt64.seconds(1)
     private static let retryNanoseconds = UInt64.milliseconds(100)
+    private static let contestNanoseconds = UInt64.milliseconds(50)
     private static let lookNanoseconds = UInt64.milliseconds(5)
 
     private let plan: PlannedTrial
@@ -131,11 +134,19 @@ final class AbandonedLocks {
         abandon(on: Terms(lease: lease, deadline: deadline, isEarly: true), throughNextNode: throughNextNode)
     }
 
-    /// Abandons the last locks, which show whether leases from after the faults end.
-    func beginTest(at now: UInt64) {
-        guard !isTested else { return }
-        isTested = true
+    func endSeries() { isTested = true }
+
+    /// Abandons the last locks, which show whether leases from after the faults end. Calls back when all are taken.
+    func abandonLast(at now: UInt64, then done: @escaping () -> Void) {
+        guard !isClosed else { return }
         abandon(on: Terms(lease: briefLease, deadline: now + plan.pace.timeout(.seconds(15)), isEarly: false))
+        awaitTakings(at: now, then: done)
+    }
+
+    private func awaitTakings(at now: UInt64, then done: @escaping () -> Void) {
+        guard !isClosed else { return }
+        guard takings > 0 else { return done() }
+        requests.setAlarm(now + Self.lookNanoseconds) { self.awaitTakings(at: $0, then: done) }
     }
 
     private func abandon(on terms: Terms, throughNextNode: Bool = false) {
@@ -168,31 +179,31 @@ final class AbandonedLocks {
 
     // MARK: Rivals
 
-    /// Calls back when all leases have ended, with the rivals' visits to the locks that none has got yet.
-    func awaitLeases(at now: UInt64, patience: UInt64, then done: @escaping (Visits) -> Void) {
-        guard !isClosed else { return }
-        let due = locks.map(\.leaseEnd).max() ?? now
-        guard takings == 0, now >= due else {
-            return requests.setAlarm(max(due, now + Self.lookNanoseconds)) {
-                self.awaitLeases(at: $0, patience: patience, then: done)
+    /// The rivals' visits to all locks.
+    ///
+    /// They ask for the last ones at once, since a refusal may renew a lease. They wait for the others' leases, which
+    /// may be longer than the session of a holder that stands still.
+    func visits(at now: UInt64) -> Visits {
+        let due = max(now, locks.map(\.leaseEnd).max() ?? now)
+        let patience = Visits.Patience(nanoseconds: due - now + plan.patienceWithAbandonedLocks, fewestAttempts: 2)
+        return Visits(count: locks.count, patience, setAlarm: requests.setAlarm) { [self] number, user, _, then in
+            let place = locks.count - 1 - number
+            requests.setAlarm(locks[place].isFromBeforeTest ? max(now, locks[place].leaseEnd) : now) { _ in
+                self.ask(for: place, as: user, then: then)
             }
         }
-        // The visits end with the first lock that stays held, and the newest is the least likely to.
-        let places = Array(locks.indices.filter { !locks[$0].isFreed }.reversed())
-        let patience = Visits.Patience(nanoseconds: patience, fewestAttempts: 2)
-        done(
-            Visits(count: places.count, patience, setAlarm: requests.setAlarm) { [self] place, user, _, then in
-                ask(for: places[place], as: StakedLock.users + user, then: then)
-            })
     }
 
     /// A rival keeps its client for as long as that can get a free lock.
-    private func ask(for place: Int, as user: Int, then: @escaping (Bool, UInt64) -> Void) {
+    private func ask(for place: Int, as visitor: Int, then: @escaping (Bool, UInt64) -> Void) {
         let client = locks[place].rival
-        requests.acquire(locks[place].number, user, client) { [self] release, _ in
+        let user = StakedLock.users + visitor
+        requests.acquire(locks[place].number, user, client) { [self] release, now in
             if let release {
                 locks[place].isFreed = true
-                return release { then(true, $0) }
+                return contest(locks[place], as: visitor, heldUntil: now + Self.contestNanoseconds, release) {
+                    then(true, $0)
+                }
             }
             requests.acquire(requests.newLock(), user, client) { [self] release, now in
                 locks[place].isRefused = release != nil
@@ -200,6 +211,24 @@ final class AbandonedLocks {
                 locks[place].rival += 1
                 then(false, now)
             }
+        }
+    }
+
+    /// A takeover may keep the old lease's end. So a second rival asks while the first holds the lock.
+    private func contest(
+        _ lock: Lock, as visitor: Int, heldUntil end: UInt64, _ release: @escaping StakedLock.Release,
+        then done: @escaping (UInt64) -> Void
+    ) {
+        var open = 2
+        let finish = { (now: UInt64) in
+            open -= 1
+            if open == 0 { done(now) }
+        }
+        requests.setAlarm(end) { _ in release(finish) }
+        requests.acquire(lock.number, Self.secondRivals.lowerBound + visitor, lock.rival) { [self] release, now in
+            guard let release else { return finish(now) }
+            // Holds that only touch don't overlap.
+            requests.setAlarm(now + .milliseconds(1)) { _ in release(finish) }
         }
     }
 

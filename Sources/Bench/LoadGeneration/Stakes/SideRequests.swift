@@ -158,8 +158,7 @@ final class SideRequests<ProvidedService: Service> {
     ) {
         let plan = session.plan
         let client = livingClient(turn)
-        // The users of the load and of scripts have the lower numbers.
-        let owner = (plan.inFlight + 1 + user) * plan.clients + client
+        let owner = plan.owner(ofFurtherUser: user, client: client)
         guard var source = makeSource(owner) as? ProvidedService.Source else {
             preconditionFailure("the type is that of the service's source")
         }

@@ -32,6 +32,16 @@ extension PlannedTrial {
         stakesLocks && workload.keyPrefix != nil && !isQuietRepeat
     }
 
+    /// Such holders have the highest numbers among the further users of a client.
+    package static let firstAbandoningUser = 512
+
+    /// The owner's number of one of a client's further users. The users of the load and of scripts have the lower ones.
+    package func owner(ofFurtherUser user: Int, client: Int) -> Int { (inFlight + 1 + user) * clients + client }
+
+    package func abandonsLocks(owner: Int) -> Bool {
+        owner >= self.owner(ofFurtherUser: Self.firstAbandoningUser, client: 0)
+    }
+
     /// The trial waits for its end, so it is short unless it has to outlast a restart.
     package var leaseOfAbandonedLocks: UInt64 {
         let mayRestart = hasCommands || faults.contains { $0.form?.isRestart == true }

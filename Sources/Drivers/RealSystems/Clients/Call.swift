@@ -1,3 +1,4 @@
+import ByteCoding
 import LoopbackRuntime
 import ProtocolKit
 
@@ -32,6 +33,8 @@ class Pending {
     var restart: (() -> Void)?
     /// Undoes what the work may have left on the servers.
     var onFailure: ((Failure) -> Void)?
+    /// The same if an adapter reports a success after the deadline.
+    var onLateEffect: ((_ answer: Bytes, _ node: Int) -> Void)?
     /// Returns what the work has borrowed, when it ends or begins again.
     var giveBack: (() -> Void)?
 

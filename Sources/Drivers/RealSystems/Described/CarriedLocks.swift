@@ -41,6 +41,13 @@ final class CarriedLocks {
             acquisitions += 1
             var request = Request(.acquire, Bytes("lock\(lock)"))
             (request.owner, request.leaseMilliseconds) = (Bytes("u\(user)-\(acquisitions)"), Int(lease))
+            if servers.request.plan.abandonsLocks(owner: Int(user)) {
+                request.holder = servers.adapters.value?.place(ofHolder: carrier.seat.number)
+            }
+            // A library may renew such a lock for ever.
+            call.onLateEffect = { [hub = call.hub, weak self, request] token, node in
+                self?.abandon(Self.release(of: request, token: token, at: node), hub, isHeld: true)
+            }
             let isStaked = LockSource.isStaked(lock, options: servers.request.plan.workload)
             call.restart = { [unowned call, self] in acquire(request, for: user, attempt: 0, isStaked: isStaked, call) }
             call.onFailure = { [unowned call, self] failure in
@@ -66,6 +73,7 @@ final class CarriedLocks {
             acquisition.owner, token, acquisition.leaseMilliseconds
         )
         request.adapter = adapter
+        request.holder = acquisition.holder
         return request
     }
 

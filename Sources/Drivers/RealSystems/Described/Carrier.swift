@@ -16,6 +16,8 @@ struct Request {
     var isRead: Bool
     /// The node whose adapter should get it, if the client can reach that.
     var adapter: Int?
+    /// The place of an adapter for abandoned locks, which gets it instead.
+    var holder: Int?
 
     init(_ verb: SystemFile.Verb, _ name: Bytes = Bytes(), value: Bytes = Bytes()) {
         (self.verb, self.name, self.value, isRead) = (verb, name, value, verb.number == 0)

@@ -30,7 +30,11 @@ struct DescribedProgram: Deployable {
         let further = system.lender?.announcesAddresses == true ? PortUse.announcing : .gossip
         return [.everyone, .gossip] + system.file.ports.map { $0.isForPeers ? further : .clients }
     }
-    var adapters: Int { system.hasAdapters ? request.plan.nodes + system.clientsWithAdapters(in: request.plan) : 0 }
+    var adapters: Int {
+        let plan = request.plan
+        return system.hasAdapters
+            ? plan.nodes + system.clientsWithAdapters(in: plan) + system.adaptersOfHolders(in: plan) : 0
+    }
     var steps: StartSteps { system.file.steps }
     var portsOnHosts: [UInt16]? { system.file.portsOnHosts }
 

@@ -32,7 +32,8 @@ extension DescribedServers {
         }
         let started = try Adapters(
             command, in: system.file.folder, environments: environments,
-            clients: system.clientsWithAdapters(in: request.plan), hosts: layout?.hostNetwork,
+            clients: system.clientsWithAdapters(in: request.plan), holders: system.adaptersOfHolders(in: request.plan),
+            hosts: layout?.hostNetwork,
             filter: filterOfAdapters.value, request, isOneSocket: isOneSocket)
         adapters.set(started)
         let patience = Patience(nanoseconds: system.file.startNanoseconds) { [request] in request.isCancelled }
@@ -49,14 +50,11 @@ extension DescribedServers {
             }
             Pause.milliseconds(10)
         }
+        started.startHolders(
+            within: Patience(nanoseconds: system.file.startNanoseconds) { [request] in request.isCancelled })
     }
 
-    var pauseAdapters: ((UInt64) -> Void)? {
-        guard system.hasAdapters else { return nil }
-        return { [self] time in
-            adapters.value?.pauseAll(during: Patience(nanoseconds: time) { [request] in request.isCancelled })
-        }
-    }
+    func setHolders(_ state: HolderState) { adapters.value?.setHolders(state) }
 
     /// Lets the adapters of all clients run again, for the requests after the load.
     func reviveAdapters() {

@@ -28,6 +28,11 @@ struct SystemSetup: Sendable {
         return (0..<plan.clients).last(where: plan.strands).map { $0 + 1 } ?? 0
     }
 
+    /// How many further adapters hold only abandoned locks. Each half reaches up to three nodes, since some may be down.
+    func adaptersOfHolders(in plan: PlannedTrial) -> Int {
+        hasAdapters && file.hasLeases && plan.abandonsLocks ? 2 * min(plan.nodes, 3) : 0
+    }
+
     var isMaelstrom: Bool { if case .maelstrom = file.client { true } else { false } }
 
     var http: HTTPInterface? { if case .http(let interface) = file.client { interface } else { nil } }

@@ -9,11 +9,15 @@ import Records
 ///
 /// If faults strike clients, each client has a further one for its own node. So a fault also stops what the library does
 /// in the background, such as renewing a lease, and a partition can cut the library off from all nodes.
+/// The holders of abandoned locks have further ones for the same reason. Their end is no trouble.
 final class Adapters: @unchecked Sendable {  // only the trial's thread uses the processes
     static let mostOfClients = 64
 
     let network: MessageNetwork
     private let nodes: Int
+    /// The places of those holders' adapters, which come last, and the ones among them that take new locks.
+    private let holders: Range<Int>
+    private let activeHolders = Guarded(0..<0)
     /// Nil for one that a fault has killed.
     private var groups: [ProcessGroup?] = []
     private let outputs: [String]
@@ -23,17 +27,20 @@ final class Adapters: @unchecked Sendable {  // only the trial's thread uses the
     /// - Parameters:
     ///   - environments: the variables of each node's adapter.
     ///   - clients: how many have adapters of their own. These have the places after the nodes'.
+    ///   - holders: how many are for abandoned locks.
     init(
-        _ command: String, in folder: String, environments: [[String: String]], clients: Int, hosts: NamespaceNetwork?,
+        _ command: String, in folder: String, environments: [[String: String]], clients: Int, holders: Int,
+        hosts: NamespaceNetwork?,
         filter: CallFilter?, _ request: DeploymentRequest, isOneSocket: Bool
     ) throws {
         let logs = hosts?.folder ?? request.folder
         try AtomicFile.makeFolder(logs)
         nodes = environments.count
-        let count = nodes + clients
+        let count = nodes + clients + holders
+        self.holders = count - holders..<count
         outputs = (0..<count).map { ServerProgram.expanded("\(logs)/adapter\($0).log") }
         bound = OutputBound(outputs)
-        network = try MessageNetwork(nodes: count, seed: request.plan.seed, isTraced: false)
+        network = try MessageNetwork(nodes: count, seed: request.plan.seed, isTraced: false, optional: self.holders)
         start = { [network, outputs] place in
             var environment = environments[place % environments.count]
             environment[Self.marker] = "\(place)"
@@ -47,7 +54,7 @@ final class Adapters: @unchecked Sendable {  // only the trial's thread uses the
                 return try filter?.start(Links.adapter(at: place), start) ?? start()
             }
         }
-        for place in 0..<count { groups.append(try start(place)) }
+        for place in 0..<count { groups.append(self.holders.contains(place) ? nil : try start(place)) }
     }
 
     deinit {
@@ -55,11 +62,13 @@ final class Adapters: @unchecked Sendable {  // only the trial's thread uses the
         network.stop()
     }
 
+    private var required: Range<Int> { 0..<holders.lowerBound }
+
     /// The first adapter that hasn't answered `init`.
-    var firstSilent: Int? { outputs.indices.first { !network.isReady($0) } }
+    var firstSilent: Int? { required.first { !network.isReady($0) } }
 
     /// The place of a client's own adapter; nil if it has none.
-    func place(ofClient client: Int) -> Int? { nodes + client < outputs.count ? nodes + client : nil }
+    func place(ofClient client: Int) -> Int? { required.contains(nodes + client) ? nodes + client : nil }
 
     func apply(_ fault: ClientFault, toClient client: Int) throws {
         guard let place = place(ofClient: client) else { return }
@@ -72,11 +81,28 @@ final class Adapters: @unchecked Sendable {  // only the trial's thread uses the
         }
     }
 
-    /// Lets all stand still, as a holder that hangs does.
-    func pauseAll(during pause: Patience) {
-        for group in groups { group?.send(SIGSTOP) }
-        while !pause.isOver { Pause.milliseconds(10) }
-        for group in groups { group?.send(SIGCONT) }
+    /// An adapter may not be able to run twice for one node. The others then hold the abandoned locks.
+    func startHolders(within patience: Patience) {
+        for place in holders { groups[place] = try? start(place) }
+        let isStarting = { [self] (place: Int) in
+            groups[place].map { $0.status == nil } == true && !network.isReady(place) && !network.isExpelled(place)
+        }
+        while holders.contains(where: isStarting), !patience.isOver { Pause.milliseconds(10) }
+        if holders.allSatisfy(network.isReady) { return activeHolders.set(holders.prefix(holders.count / 2)) }
+        for place in holders { groups[place] = nil }
+    }
+
+    /// The place of the adapter through which a client takes a lock to abandon it; nil if there is none for that.
+    func place(ofHolder client: Int) -> Int? {
+        let places = activeHolders.value
+        return places.isEmpty ? nil : places.lowerBound + client % places.count
+    }
+
+    func setHolders(_ state: HolderState) {
+        guard !activeHolders.value.isEmpty else { return }
+        activeHolders.set(holders.suffix(holders.count / 2))
+        let places = state == .earlyStopped ? holders.prefix(holders.count / 2) : holders
+        for place in places { groups[place]?.send(state == .resumed ? SIGCONT : SIGSTOP) }
     }
 
     /// The variable with an adapter's place.
@@ -89,12 +115,12 @@ final class Adapters: @unchecked Sendable {  // only the trial's thread uses the
         return own.flatMap { Int(String(decoding: $0.dropFirst(marker.count + 1), as: UTF8.self)) }
     }
 
-    var hasEnded: Bool { groups.contains { $0?.status != nil } }
+    var hasEnded: Bool { groups[required].contains { $0?.status != nil } }
 
     /// Says that an adapter has ended or broken the protocol; nil if none has.
     var trouble: String? {
         if let (node, text) = network.trouble.value { return describe(min(node, outputs.count - 1), text) }
-        return groups.indices.lazy.compactMap { node in
+        return required.lazy.compactMap { node in
             self.groups[node]?.status.map { self.describe(node, "ended \(ProcessGroup.words(of: $0))") }
         }.first
     }

@@ -32,7 +32,7 @@ final class MessageCarrier: Connection, Carrier {
     private var lastID: Int64 = 0
     private var awaited: [Int64: Awaited] = [:]
     /// The requests that have timed out, and whose answers may still come.
-    private var overdue: Set<Int64> = []
+    private var overdue: [Int64: (Message) -> Void] = [:]
 
     init(_ seat: Seat, of servers: DescribedServers, on network: MessageNetwork, _ choice: NodeChoice, isOfLoad: Bool) {
         (self.servers, self.network, self.choice, self.isOfLoad) = (servers, network, choice, isOfLoad)
@@ -74,7 +74,7 @@ final class MessageCarrier: Connection, Carrier {
         lastID += 1
         let (id, isRead, start) = (lastID, request.isRead, channel.outbound.count)
         channel.outbound.write(raw: head)
-        channel.outbound.write(decimal: ownAdapter?.node == node ? ownAdapter?.place ?? node : node)
+        channel.outbound.write(decimal: request.holder ?? (ownAdapter?.node == node ? ownAdapter?.place ?? node : node))
         channel.outbound.write(literal: "\",\"body\":{\"type\":")
         write(request, into: &channel.outbound)
         channel.outbound.write(literal: ",\"msg_id\":")
@@ -85,22 +85,28 @@ final class MessageCarrier: Connection, Carrier {
         flushLater()
         awaited[id] = Awaited(work: work, verb: request.verb, isRead: isRead, node: node, then: then)
         work.mayHaveEffect = true
-        work.giveBack = { [self, unowned work] in giveUp(id, at: node, isRead: isRead, stays: work.staysWithNode) }
+        let isForHolder = request.holder != nil
+        work.giveBack = { [self, unowned work] in
+            giveUp(id, at: node, isRead: isRead, stays: isForHolder || work.staysWithNode)
+        }
     }
 
     /// A client's own adapter is on its side of every partition.
     private func node(for request: Request) -> Int? {
+        if let holder = request.holder { return holder % servers.endpoints.count }
         if let wanted = request.adapter, wanted == ownAdapter?.node || !seat.isCut(from: wanted) { return wanted }
         return choice.node(forRead: request.isRead) ?? ownAdapter?.node
     }
 
     private func giveUp(_ id: Int64, at node: Int, isRead: Bool, stays: Bool) {
-        let isSilent = awaited.removeValue(forKey: id) != nil
-        if !stays { choice.leave(node, forRead: isRead, wasSilent: isSilent) }
-        guard isSilent else { return }
+        let silent = awaited.removeValue(forKey: id)
+        if !stays { choice.leave(node, forRead: isRead, wasSilent: silent != nil) }
+        guard let silent else { return }
         seat.hub.note("(no answer in time)", of: node)
         guard !isNumeric else { return }
-        overdue.insert(id)
+        overdue[id] = { [unowned self, verb = silent.verb, undo = silent.work.onLateEffect] message in
+            if case .success(.done(let answer)) = reply(in: message, to: verb) { undo?(answer, node) }
+        }
         if isOfLoad { servers.evidence.unanswered.add(1, ordering: .relaxed) }
     }
 
@@ -200,9 +206,9 @@ final class MessageCarrier: Connection, Carrier {
     private func takeUnawaited(_ message: Message) {
         guard !isNumeric else { return }
         let id = message.repliesTo?.integer ?? 0
-        guard overdue.remove(id) == nil else {
+        if let takeLate = overdue.removeValue(forKey: id) {
             if isOfLoad { servers.evidence.unanswered.subtract(1, ordering: .relaxed) }
-            return
+            return takeLate(message)
         }
         let fault =
             (1...max(1, lastID)).contains(id)

@@ -54,9 +54,13 @@ final class MessageNetwork: LinkKeeper, @unchecked Sendable {  // confined to th
     private var sentByNode: [UInt64]
     private var messages = 0
     private let seed: UInt64
+    private let optional: Range<Int>
 
-    /// - Parameter isTraced: whether it keeps the latest messages.
-    init(nodes count: Int, seed: UInt64, isTraced: Bool) throws {
+    /// - Parameters:
+    ///   - isTraced: whether it keeps the latest messages.
+    ///   - optional: the members whose breaks of the protocol are no ``trouble``.
+    init(nodes count: Int, seed: UInt64, isTraced: Bool, optional: Range<Int> = 0..<0) throws {
+        self.optional = optional
         loop = try EventLoop(label: "coordbench.network")
         (nodes, sentByNode) = (Array(repeating: nil, count: count), Array(repeating: 0, count: count))
         (services, guess, self.seed) = (MessageServices(seed: seed), LeaderGuess(nodes: count), seed)
@@ -164,9 +168,12 @@ final class MessageNetwork: LinkKeeper, @unchecked Sendable {  // confined to th
         dirty.removeAll(keepingCapacity: true)
     }
 
+    /// Also true if its process has closed its output.
+    func isExpelled(_ member: Int) -> Bool { loop.ask { [self] in nodes[member] == nil } }
+
     /// Ends a process's part in the network because it has broken the protocol.
     func expel(_ member: Int, because reason: String) {
-        trouble.update { $0 = $0 ?? (member, reason) }
+        if !optional.contains(member) { trouble.update { $0 = $0 ?? (member, reason) } }
         loop.perform { [self] in if nodes.indices.contains(member), let port = nodes[member] { close(port) } }
     }
 

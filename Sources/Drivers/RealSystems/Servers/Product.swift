@@ -140,8 +140,8 @@ protocol ServerGroup: AnyObject, Sendable {
     var removesData: Bool { get }
     /// See `DeploymentAbilities.pinsClients`.
     var pinsClients: Bool { get }
-    /// See `DeploymentAbilities.pauseAdapters`.
-    var pauseAdapters: ((UInt64) -> Void)? { get }
+    /// See `DeploymentAbilities.setHolders`.
+    func setHolders(_ state: HolderState)
 
     func status(of member: Int, _ seat: Seat, _ call: Call<MemberStatus>)
     /// Asks a member something that changes nothing, and says whether it serves.
@@ -187,7 +187,7 @@ protocol ServerGroup: AnyObject, Sendable {
 extension ServerGroup {
     var removesData: Bool { true }
     var pinsClients: Bool { false }
-    var pauseAdapters: ((UInt64) -> Void)? { nil }
+    func setHolders(_ state: HolderState) {}
     var findings: [JudgedProperty] { [] }
     func join(_ control: Control) throws {}
     func check() throws {}

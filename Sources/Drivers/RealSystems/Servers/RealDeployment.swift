@@ -179,7 +179,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
             surround: surround, redirectClients: prepareFinalReads,
             invitation: invitation, shared: self as? any SharedDeployment)
         abilities.pinsClients = servers.pinsClients
-        abilities.pauseAdapters = servers.pauseAdapters
+        abilities.setHolders = servers.setHolders
         abilities.presenceProbes = { [direct, control] in direct.presenceProbes(control) }
         if let managed = cluster.value as? ManagedCluster {
             abilities.dataFolder = managed.folder

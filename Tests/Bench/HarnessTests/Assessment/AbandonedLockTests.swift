@@ -19,17 +19,22 @@ struct AbandonedLockTests {
         /// A lease that has ended while the server was down comes back without an end.
         case revivesEndedLeases
         case keepsMissedLocks
+        case renewsOnRefusal
+        /// The next holder gets the old lease's end, so that another can join it.
+        case takesOverOldLease
         case endsNoLaterLease
         case oneNodeRestoresNoLeases
     }
 
-    /// A lock server in virtual time, which restarts after three seconds. It refuses a busy lock after a second.
+    /// A lock server in virtual time, which restarts after three seconds. It refuses a busy lock after 500 ms.
     private final class Server {
         static let restart = UInt64.seconds(3)
         static let outage = UInt64.seconds(2)..<restart
         let flaw: Flaw
         var now: UInt64 = 0
         var holds: [UInt16: (since: UInt64, lease: UInt64)] = [:]
+        var hasTwoHolders = false
+        private var leaseEnds: [UInt16: UInt64] = [:]
         private var alarms: [(due: UInt64, work: (UInt64) -> Void)] = []
         private var locks: UInt16 = 0
 
@@ -61,10 +66,14 @@ struct AbandonedLockTests {
             let isBusy = holds[lock].map { now < end(of: $0, for: client) } ?? false
             let isDown = flaw == .deadNode && client % 3 == 1 && now > Self.restart
             if flaw == .refusesShortLeases, lease < .seconds(10) { return alarms.append((now, { then(nil, $0) })) }
-            guard !isBusy, !isDown else { return alarms.append((now + .seconds(1), { then(nil, $0) })) }
-            holds[lock] = (now, lease)
+            if isBusy, flaw == .renewsOnRefusal { holds[lock] = (now, lease) }
+            guard !isBusy, !isDown else { return alarms.append((now + .milliseconds(500), { then(nil, $0) })) }
+            if holds[lock] == nil || flaw != .takesOverOldLease { holds[lock] = (now, lease) }
+            hasTwoHolders = hasTwoHolders || leaseEnds[lock, default: 0] > now
+            leaseEnds[lock] = now + lease
             let release: StakedLock.Release = { [self] done in
                 holds[lock] = nil
+                leaseEnds[lock] = nil
                 alarms.append((now, done))
             }
             alarms.append((now + .milliseconds(1), { then(release, $0) }))
@@ -95,19 +104,26 @@ struct AbandonedLockTests {
         locks.noteStrike(try #require(plan.faults[0].form), at: server.now)
         server.run(until: .seconds(5))
         var areServed: Bool?
-        locks.beginTest(at: server.now)
-        locks.awaitLeases(at: server.now, patience: plan.patienceWithAbandonedLocks) { visits in
-            visits.run(at: server.now) { areServed = $0 }
-        }
+        locks.endSeries()
+        locks.abandonLast(at: server.now) { locks.visits(at: server.now).run(at: server.now) { areServed = $0 } }
         server.run(until: .seconds(170))
-        let isSound = [.none, .renewsLeases, .deadNode, .refusesShortLeases].contains(flaw)
-        #expect(areServed == isSound && locks.tally.hasHeldLock != isSound)
+        let endsLeases = [.none, .renewsLeases, .deadNode, .refusesShortLeases, .takesOverOldLease].contains(flaw)
+        #expect(areServed == endsLeases && locks.tally.hasHeldLock != endsLeases)
+        #expect(server.hasTwoHolders == (flaw == .takesOverOldLease))
         #expect(locks.tally.early == 18 && locks.tally.late == 3)
-        #expect((locks.tally.refused == 0) == isSound)
+        #expect((locks.tally.refused == 0) == endsLeases)
         var isClosed = false
         locks.close { isClosed = true }
         server.run(until: .seconds(171))
         #expect(isClosed && server.holds.isEmpty)
+    }
+
+    @Test("only the holders count as abandoning their locks")
+    func users() throws {
+        let plan = try plan()
+        let owner = { plan.owner(ofFurtherUser: $0, client: plan.clients - 1) }
+        #expect(!plan.abandonsLocks(owner: owner(AbandonedLocks.secondRivals.upperBound - 1)))
+        #expect(plan.abandonsLocks(owner: owner(PlannedTrial.firstAbandoningUser)))
     }
 
     @Test("a command that strikes late meets a running lease, and the locks are bounded")
