@@ -81,7 +81,7 @@ final class AbandonedLocks {
     func leadUp(at now: UInt64, windowStart: UInt64) {
         guard !hasLeadUp else { return }
         hasLeadUp = true
-        let distances = plan.faults.filter(\.threatensState).map {
+        let distances = plan.faults.filter { $0.threatensState || $0.awaitsHolder }.map {
             windowStart - min(now, windowStart) + $0.afterNanoseconds
         }
         let sets: [(lead: UInt64, lease: UInt64)] = [

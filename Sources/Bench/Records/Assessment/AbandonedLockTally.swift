@@ -29,7 +29,7 @@ extension PlannedTrial {
 
     /// Whether holders leave some locks to their leases, if the service's locks end with those.
     package var abandonsLocks: Bool {
-        stakesLocks && workload.keyPrefix != nil && !isQuietRepeat
+        (stakesLocks || (isUsersOwn && pausesHolder)) && workload.keyPrefix != nil && !isQuietRepeat
     }
 
     /// Such holders have the highest numbers among the further users of a client.

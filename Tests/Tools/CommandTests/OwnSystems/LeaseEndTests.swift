@@ -14,7 +14,7 @@ struct LeaseEndTests {
         """
     }
 
-    private func run(way: String, client: String, leases: Bool = true) async throws -> (
+    private func run(way: String, client: String, leases: Bool = true, flags: String = Self.flags) async throws -> (
         record: TrialRecord, text: String
     ) {
         let text = """
@@ -27,7 +27,7 @@ struct LeaseEndTests {
             client:
               \(client)
             """
-        let run = try await OwnSystem.run(text, Self.flags)
+        let run = try await OwnSystem.run(text, flags)
         return (try #require(run.records.first, "\(run.result.testDescription)"), run.result.testDescription)
     }
 
@@ -43,6 +43,13 @@ struct LeaseEndTests {
         arguments: [("endless", "$LEASE_MS"), ("timeless", "$LEASE_MS"), ("endless", "3000")])
     func endless(way: String, lease: String) async throws {
         let (record, text) = try await run(way: way, client: Self.requests(lease: lease))
+        #expect(record.verdict.reason?.contains("never released was still held") == true, "\(text)")
+    }
+
+    @Test("nor under a pause of the holder, who releases in the end", .enabled(if: Tier.isAll))
+    func pausedHolder() async throws {
+        let (record, text) = try await run(
+            way: "sound", client: Self.requests(lease: "none"), flags: "--fault '1s pause holder for 2s'")
         #expect(record.verdict.reason?.contains("never released was still held") == true, "\(text)")
     }
 
