@@ -81,7 +81,7 @@ struct AbandonedLockTests {
 
         func run(until end: UInt64) {
             while let next = alarms.indices.min(by: { alarms[$0].due < alarms[$1].due }), alarms[next].due <= end {
-                now = alarms[next].due
+                now = max(now, alarms[next].due)
                 alarms.remove(at: next).work(now)
             }
             now = end
