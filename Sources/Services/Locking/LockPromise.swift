@@ -60,3 +60,12 @@ public struct LockPromise: ServicePromise {
 }
 
 extension LockPromise: FencingPromise {}
+
+// Outsiders can't set `isKeptAlive`, so it must not tell their promise from one of ours.
+extension LockPromise {
+    /// Whether both make the same guarantees.
+    public static func == (one: LockPromise, other: LockPromise) -> Bool { one.name == other.name }
+
+    /// Hashes the guarantees.
+    public func hash(into hasher: inout Hasher) { hasher.combine(name) }
+}

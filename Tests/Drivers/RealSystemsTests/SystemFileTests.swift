@@ -47,6 +47,16 @@ struct SystemFileTests {
         #expect(LockSource.endsWithLease(try DescribedSystem<LockService>(setup).promise) == mustEnd)
     }
 
+    @Test("a promise equals the one that an outsider makes from its public values")
+    func equalPromise() {
+        let outsiders = LockPromise(exclusion: .withinLeases, order: .any, isFenced: true)
+        var own = outsiders
+        own.isKeptAlive = true
+        #expect(Set([own, outsiders]).count == 1)
+        own.isFenced = false
+        #expect(own != outsiders)
+    }
+
     @Test(
         "a mistake names its line",
         arguments: [
