@@ -56,7 +56,7 @@ extension RedisNodes {
 
     /// The servers that have had marks. Without marks, those that are listed, and the ones that their guides name.
     ///
-    /// - Returns: also the primaries that are up, and whose replicas nobody names.
+    /// - Returns: also the running primaries whose replicas can't be listed.
     private func nodesWithData(_ control: Control) -> (nodes: [RedisNode], secretive: [RedisNode]) {
         guard dataNodes.value.isEmpty else { return (dataNodes.value.sorted { $0.key < $1.key }.map(\.value), []) }
         let found = topology.value

@@ -6,35 +6,23 @@ import ProtocolKit
 import RESP
 import RESPServers
 
-// Who follows whom, for a login that may not ask for `INFO`.
+// The links between primaries and replicas, for a login that may not ask for `INFO`.
 extension RedisNodes {
-    /// A line of `CLUSTER NODES`.
-    private struct ClusterLine {
-        let id: Substring
-        let node: RedisNode?
-        let isOwn: Bool
-        let idOfPrimary: Substring
+    private func clusterEntries(of asked: RedisNode, _ control: Control) -> [RedisClusterEntry] {
+        RedisClusterEntry.all(in: (try? ask(["CLUSTER", "NODES"], of: asked, control))?.text ?? "")
     }
 
-    private func clusterLines(of asked: RedisNode, _ control: Control) -> [ClusterLine] {
-        let text = (try? ask(["CLUSTER", "NODES"], of: asked, control))?.text ?? ""
-        return text.split(whereSeparator: \.isNewline).compactMap { line in
-            let words = line.split(separator: " ")
-            guard words.count > 3, let address = words[1].prefixMatch(of: /([^@,]*):(\d+)/) else { return nil }
-            return ClusterLine(
-                id: words[0],
-                node: node(host: String(address.1), port: Int64(address.2) ?? -1, namedBy: asked.endpoint),
-                isOwn: words[2].contains("myself"), idOfPrimary: words[3])
-        }
+    private func node(of entry: RedisClusterEntry, namedBy asked: RedisNode) -> RedisNode? {
+        node(host: entry.host, port: Int64(entry.port), namedBy: asked.endpoint)
     }
 
     /// Nil if the node is a primary itself.
     func primaryInCluster(of replica: RedisNode, _ control: Control) throws -> RedisNode? {
-        let lines = clusterLines(of: replica, control)
-        guard let own = lines.first(where: \.isOwn) else {
+        let entries = clusterEntries(of: replica, control)
+        guard let own = entries.first(where: \.isSelf) else {
             throw DeploymentError("it answers neither INFO nor CLUSTER NODES for this login")
         }
-        return lines.first { $0.id == own.idOfPrimary }?.node
+        return entries.first { $0.id == own.primary }.flatMap { node(of: $0, namedBy: replica) }
     }
 
     /// Lets each replica that hides its link show a new write of its primary instead.
@@ -43,42 +31,45 @@ extension RedisNodes {
         let hidden = digests.indices.filter { !digests[$0].hasToldRole && digests[$0].refusal == nil }
         for (shard, places) in hidden.orderedGroups(by: { digests[$0].shard }) {
             let primary = copies.first { $0.digest.shard == shard && $0.digest.identityOfPrimary != nil }?.node
-            let replicas = places.map { copies[$0].node }
-            let linked = primary.map { followers(among: replicas, of: $0, shard: Int(shard) ?? 0, control) }
-            for place in places {
+            let lapses = lapses(of: places.map { copies[$0].node }, behind: primary, shard: Int(shard) ?? 0, control)
+            for (place, lapse) in zip(places, lapses) {
                 digests[place].hasToldRole = true
-                guard linked?.contains(copies[place].node.endpoint.address) != true else { continue }
-                digests[place].lapse = primary == nil ? "had no primary" : "didn't show a new write of its primary"
+                digests[place].lapse = lapse ?? digests[place].lapse
             }
         }
         return digests
     }
 
-    private func followers(among replicas: [RedisNode], of primary: RedisNode, shard: Int, _ control: Control) -> Set<
-        SocketAddress
-    > {
+    /// Why each replica isn't known to follow; nil for one that does.
+    private func lapses(of replicas: [RedisNode], behind primary: RedisNode?, shard: Int, _ control: Control)
+        -> [String?]
+    {
+        guard let primary else { return replicas.map { _ in "had no primary" } }
         // `clean` knows such names, and the watch over the memory uses the first ones.
-        guard let key = keys(named: "room", on: shard, count: RedisRoom.keysNeeded + 1).last else { return [] }
+        let key = keys(named: "room", on: shard, count: RedisRoom.keysNeeded + 1).last ?? ""
         let value = "\(UInt64.random(in: 0 ... .max))"
-        _ = try? pipeline([["SET", key, value, "PX", "10000"]], to: primary, control)
         defer { _ = try? pipeline([["DEL", key]], to: primary, control) }
-        let read = (topology.value.mode == .cluster ? [["READONLY"]] : []) + [["GET", key]]
+        do {
+            try write(["SET", key, value, "PX", "10000"], to: primary, control)
+        } catch {
+            return replicas.map { _ in "couldn't be checked, because its primary took no write (\(error))" }
+        }
         let patience = Patience(nanoseconds: .seconds(2), isCancelled: control.isCancelled)
-        var behind = replicas
+        var behind = Array(replicas.indices)
         while !behind.isEmpty, !patience.isOver {
             Pause.milliseconds(20)
-            behind.removeAll { (try? pipeline(read, to: $0, control))?.last?.text == value }
+            behind.removeAll { shows(value, underOneOf: [key], on: replicas[$0], control) }
         }
-        return Set(replicas.map(\.endpoint.address)).subtracting(behind.map(\.endpoint.address))
+        return replicas.indices.map { behind.contains($0) ? "didn't show a new write of its primary" : nil }
     }
 
     /// Nil if neither the cluster nor a Sentinel says.
     func replicasNamedByGuides(of primary: RedisNode, _ control: Control) -> [RedisNode]? {
         let found = topology.value
         if found.mode == .cluster {
-            let lines = clusterLines(of: primary, control)
-            guard let own = lines.first(where: \.isOwn) else { return nil }
-            return lines.filter { $0.idOfPrimary == own.id }.compactMap(\.node)
+            let entries = clusterEntries(of: primary, control)
+            guard let own = entries.first(where: \.isSelf) else { return nil }
+            return entries.filter { $0.primary == own.id }.compactMap { node(of: $0, namedBy: primary) }
         }
         for guide in found.guides {
             let question = ["SENTINEL", "REPLICAS", found.name ?? ""]

@@ -15,21 +15,25 @@ extension RedisNodes: ReplicatedServers {
         let mode = topology.value.mode
         guard mode != .independent else { return }
         if mode == .cluster { try askForPrimaries(control) }
-        for (primary, key) in zip(holders, keys(of: mark)) {
-            guard case .error(let line)? = try pipeline([["SET", key, "1"]], to: primary, control).first else {
-                continue
-            }
-            throw DeploymentError("\(primary.endpoint.address): \(ServerLogin.shown(line.text, login: login))")
-        }
+        for (primary, key) in zip(holders, keys(of: mark)) { try write(["SET", key, "1"], to: primary, control) }
         for node in try holders + replicas(control) { dataNodes.update { $0[ServerPlace(node.endpoint)] = node } }
     }
 
     func read(mark: Int, _ control: Control) -> [ServerPlace: Bool] {
-        let commands = (topology.value.mode == .cluster ? [["READONLY"]] : []) + keys(of: mark).map { ["GET", $0] }
-        return dataNodes.value.mapValues { node in
-            let answers = (try? pipeline(commands, to: node, control)) ?? []
-            return answers.contains { $0.text == "1" }
-        }
+        let marks = keys(of: mark)
+        return dataNodes.value.mapValues { shows("1", underOneOf: marks, on: $0, control) }
+    }
+
+    func write(_ command: [String], to primary: RedisNode, _ control: Control) throws {
+        guard case .error(let line)? = try pipeline([command], to: primary, control).first else { return }
+        throw DeploymentError("\(primary.endpoint.address): \(ServerLogin.shown(line.text, login: login))")
+    }
+
+    /// Reads from the node itself, even if it is a replica.
+    func shows(_ value: String, underOneOf keys: [String], on node: RedisNode, _ control: Control) -> Bool {
+        let commands = (topology.value.mode == .cluster ? [["READONLY"]] : []) + keys.map { ["GET", $0] }
+        let answers = (try? pipeline(commands, to: node, control)) ?? []
+        return answers.contains { $0.text == value }
     }
 
     func followers(of places: [ServerPlace], _ control: Control) -> [ServerPlace] {
