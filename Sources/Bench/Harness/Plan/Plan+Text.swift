@@ -38,9 +38,9 @@ extension Plan {
     private var wordsOfRepeat: String {
         guard trials.contains(where: \.isFromFile) else { return "" }
         if trials.contains(where: { $0.isDrill && $0.drillCheck != nil }) {
-            return " and, for a fenced lock, to run your commands up to twice more"
+            return " and to run your commands up to three more times"
         }
-        return trials.allSatisfy(\.lacksQuietDrill) ? "" : " and, for a fenced lock, to repeat the faults"
+        return trials.allSatisfy(\.lacksQuietDrill) ? "" : " and to repeat the faults"
     }
 
     private var testsLocksLater: Bool {

@@ -1,6 +1,7 @@
 import Deployments
 import LoadGeneration
 import LoopbackRuntime
+import Measurement
 import ProtocolKit
 import Records
 
@@ -10,18 +11,26 @@ extension ClusterTrial {
         -> Observations
     {
         let repeats = QuietRepeat.all(after: first, isSearch: environment.isSearch)
-        guard let notice = repeats.first?.notice else { return first }
+        guard !repeats.isEmpty else { return first }
         var seen = first
         let check = DrillCheck(of: first.measured.plan, environment)
         let interruption = environment.interruption
         var sickness = check?.lastingFailure()
-        if !environment.isSearch, sickness == nil { interruption.report(notice) }
+        var notice: String?
+        var startOfKind = MonotonicClock.now()
         for quiet in repeats {
             if let sickness {
                 let gap = "no command ran, because the check of --repeat-drill \(sickness)"
                 seen.quietRepeat = QuietObservation(faults: seen.quietRepeat?.faults ?? [], gap: gap)
                 break
             }
+            if quiet.notice != notice {
+                notice = quiet.notice
+                startOfKind = MonotonicClock.now()
+                if !environment.isSearch { interruption.report(quiet.notice) }
+            }
+            let elapsed = MonotonicClock.now() - startOfKind
+            if quiet.plan.hasBusyHolders, elapsed > QuietRepeat.withBusyHolders.nanoseconds { break }
             seen = run(quiet, of: system, after: seen, environment)
             if !interruption.isRequested { sickness = check?.lastingFailure() }
             guard Assessment.record(of: seen).verdict.isCorrect else { break }

@@ -1,10 +1,13 @@
 import ProtocolKit
 import Records
 
-/// A trial's faults once more, while no lock is held.
+/// A trial's faults once more, while the load holds no lock.
 ///
 /// A server may rebuild its fencing counter from the locks that are held. In the window, the load or a staked lock
-/// holds the highest token, and hides that. Fresh nodes let even a kill without a restart be repeated.
+/// holds the highest token, and hides that. The load also releases each lock in doubt, which hides one that was left
+/// without a lease. So other repeats have ``BusyHolders``.
+///
+/// Fresh nodes let even a kill without a restart be repeated.
 /// A drill has only the user's servers, so it is repeated only if the user allows that.
 struct QuietRepeat {
     /// When the users wait.
@@ -20,7 +23,10 @@ struct QuietRepeat {
     private static let leastLocks = 16
     private static let longestThinkNanoseconds = UInt64.seconds(20)
 
-    let plan: PlannedTrial
+    /// A fault meets a request at the wrong moment only by chance. No further such repeat begins after that time.
+    static let withBusyHolders = (most: 4, nanoseconds: UInt64.seconds(12))
+
+    private(set) var plan: PlannedTrial
     let span: Span
 
     private init(of trial: PlannedTrial, _ span: Span) {
@@ -30,14 +36,29 @@ struct QuietRepeat {
         self.span = span
     }
 
-    /// None unless a user's fenced lock is about to pass faults that only struck while locks were held.
+    /// None unless a user's lock is about to pass faults.
     ///
-    /// - Parameter isSearch: see ``TrialEnvironment/isSearch``. Only every fourth round then has one.
+    /// - Parameter isSearch: see ``TrialEnvironment/isSearch``. Only every fourth round then has one of each kind.
     static func all(after seen: Observations, isSearch: Bool) -> [QuietRepeat] {
         let trial = seen.measured.plan
-        guard trial.isFromFile, !trial.lacksQuietDrill, !isSearch || trial.seed % 4 == 0 else { return [] }
-        guard seen.history?.fencing != nil, trial.faults.contains(where: \.threatensState) else { return [] }
-        guard Assessment.record(of: seen).verdict.isCorrect else { return [] }
+        guard trial.isFromFile, !trial.lacksQuietDrill, trial.faults.contains(where: \.threatensState) else {
+            return []
+        }
+        let repeats = ofCounter(after: seen, isSearch: isSearch) + ofLeases(after: seen, isSearch: isSearch)
+        return !repeats.isEmpty && Assessment.record(of: seen).verdict.isCorrect ? repeats : []
+    }
+
+    private static func ofLeases(after seen: Observations, isSearch: Bool) -> [QuietRepeat] {
+        let trial = seen.measured.plan
+        guard seen.load?.abandonedLocks != nil, !isSearch || trial.seed % 4 == 2 else { return [] }
+        var busy = QuietRepeat(of: trial, .eachFault)
+        busy.plan.pauseOfBusyHolders = trial.isDrill ? usersPause(in: trial) : 0
+        return Array(repeating: busy, count: isSearch || trial.isDrill ? 1 : withBusyHolders.most)
+    }
+
+    private static func ofCounter(after seen: Observations, isSearch: Bool) -> [QuietRepeat] {
+        let trial = seen.measured.plan
+        guard seen.history?.fencing != nil, !isSearch || trial.seed % 4 == 0 else { return [] }
         // One of the further losses of power comes with no lock held.
         let needed = all(of: trial, isProbed: seen.commandOutage != nil).filter {
             $0.span == .throughout || seen.furtherLosses.isEmpty
@@ -57,6 +78,9 @@ struct QuietRepeat {
 
     var notice: String {
         let faults = plan.isDrill ? "your commands" : plan.hasCommands ? "the faults and your commands" : "the faults"
+        guard !plan.hasBusyHolders else {
+            return "note: a request that is cut short may leave a lock without its lease, so \(faults) are repeated"
+        }
         return "note: held locks can hide a lost fencing counter, so \(faults) are repeated without any"
     }
 
@@ -110,10 +134,14 @@ struct QuietRepeat {
     /// Running servers get no more load than the user has asked for.
     private static func thinkNanoseconds(after trial: PlannedTrial) -> UInt64 {
         let least = UInt64.milliseconds(5)
-        guard trial.isDrill else { return least }
-        if case .closed(let think) = trial.arrival { return max(least, think + trial.workload.holdNanoseconds) }
+        return trial.isDrill ? max(least, usersPause(in: trial)) : least
+    }
+
+    /// The time between two acquisitions of one client, apart from its requests.
+    private static func usersPause(in trial: PlannedTrial) -> UInt64 {
+        if case .closed(let think) = trial.arrival { return think + trial.workload.holdNanoseconds }
         let think = Double(trial.clients) * 1e9 / (trial.offeredPerSecond ?? 1)
-        return max(least, UInt64(min(think, Double(longestThinkNanoseconds))))
+        return UInt64(min(think, Double(longestThinkNanoseconds)))
     }
 
     /// Leaves out the last faults, if they only repeat earlier ones that have come that often and have all ended.

@@ -44,6 +44,9 @@ final class AbandonedLocks {
     /// The shortest lease that the servers have granted.
     private var leastLease: UInt64
     private var locks: [Lock] = []
+    /// They stand in for all other holders, in a repeat of the faults that is meant for them.
+    private var busyHolders: BusyHolders?
+    private var contests = 0
     private var holders = 0
     private var takings = 0
     private var hasLeadUp = false
@@ -70,7 +73,7 @@ final class AbandonedLocks {
         let early = locks.count(where: \.isFromBeforeTest)
         return AbandonedLockTally(
             early: early, late: locks.count - early, freed: locks.count(where: \.isFreed),
-            refused: locks.count { $0.isRefused && !$0.isFreed })
+            refused: locks.count { $0.isRefused && !$0.isFreed }, contested: contests)
     }
 
     // MARK: Holders
@@ -81,6 +84,7 @@ final class AbandonedLocks {
     func leadUp(at now: UInt64, windowStart: UInt64) {
         guard !hasLeadUp else { return }
         hasLeadUp = true
+        if let pause = plan.pauseOfBusyHolders { return startBusyHolders(pause: pause) }
         let distances = plan.faults.filter { $0.threatensState || $0.awaitsHolder }.map {
             windowStart - min(now, windowStart) + $0.afterNanoseconds
         }
@@ -96,6 +100,17 @@ final class AbandonedLocks {
             }
         }
         if plan.followsEvents { beginSeries(at: now) }
+    }
+
+    private func startBusyHolders(pause: UInt64) {
+        endSeries()
+        busyHolders = BusyHolders(plan, pause: pause, requestsWithLease: requestsWithLease) { [weak self] in
+            self?.locks.append(
+                Lock(
+                    number: $0.number, leaseEnd: $1 + $0.lease, release: $0.release, isFromBeforeTest: true,
+                    rival: $0.client))
+        }
+        busyHolders?.start(clients: plan.clients, lease: briefLease)
     }
 
     /// Abandons locks that a node misses, or learns of while it catches up.
@@ -139,13 +154,17 @@ final class AbandonedLocks {
     /// Abandons the last locks, which show whether leases from after the faults end. Calls back when all are taken.
     func abandonLast(at now: UInt64, then done: @escaping () -> Void) {
         guard !isClosed else { return }
-        abandon(on: Terms(lease: briefLease, deadline: now + plan.pace.timeout(.seconds(15)), isEarly: false))
+        if let busyHolders {
+            busyHolders.stop()
+        } else {
+            abandon(on: Terms(lease: briefLease, deadline: now + plan.pace.timeout(.seconds(15)), isEarly: false))
+        }
         awaitTakings(at: now, then: done)
     }
 
     private func awaitTakings(at now: UInt64, then done: @escaping () -> Void) {
         guard !isClosed else { return }
-        guard takings > 0 else { return done() }
+        guard takings + (busyHolders?.count ?? 0) > 0 else { return done() }
         requests.setAlarm(now + Self.lookNanoseconds) { self.awaitTakings(at: $0, then: done) }
     }
 
@@ -227,6 +246,7 @@ final class AbandonedLocks {
         requests.setAlarm(end) { _ in release(finish) }
         requests.acquire(lock.number, Self.secondRivals.lowerBound + visitor, lock.rival) { [self] release, now in
             guard let release else { return finish(now) }
+            contests += 1
             // Holds that only touch don't overlap.
             requests.setAlarm(now + .milliseconds(1)) { _ in release(finish) }
         }
@@ -235,6 +255,7 @@ final class AbandonedLocks {
     /// Releases the locks that no rival has got, since the servers might keep them for ever.
     func close(then done: @escaping () -> Void) {
         isClosed = true
+        busyHolders?.stop()
         let held = locks.filter { !$0.isFreed }
         var left = held.count
         guard left > 0 else { return done() }

@@ -9,12 +9,15 @@ package struct AbandonedLockTally: Sendable, Codable, Equatable {
     package let freed: Int
     /// How many of the others were last refused to a client that got a free lock.
     package let refused: Int
+    /// How many of the freed ones a second rival has got, who asked while the first held them.
+    package let contested: Int
 
-    package init(early: Int, late: Int, freed: Int, refused: Int) {
+    package init(early: Int, late: Int, freed: Int, refused: Int, contested: Int) {
         self.early = early
         self.late = late
         self.freed = freed
         self.refused = refused
+        self.contested = contested
     }
 
     package var hasHeldLock: Bool { freed < early + late }
@@ -29,8 +32,12 @@ extension PlannedTrial {
 
     /// Whether holders leave some locks to their leases, if the service's locks end with those.
     package var abandonsLocks: Bool {
-        (stakesLocks || (isUsersOwn && pausesHolder)) && workload.keyPrefix != nil && !isQuietRepeat
+        guard !isQuietRepeat else { return hasBusyHolders }
+        return (stakesLocks || (isUsersOwn && pausesHolder)) && workload.keyPrefix != nil
     }
+
+    /// Whether it repeats another trial's faults under requests that are left half done.
+    package var hasBusyHolders: Bool { pauseOfBusyHolders != nil }
 
     /// Such holders have the highest numbers among the further users of a client.
     package static let firstAbandoningUser = 512
@@ -41,6 +48,8 @@ extension PlannedTrial {
     package func abandonsLocks(owner: Int) -> Bool {
         owner >= self.owner(ofFurtherUser: Self.firstAbandoningUser, client: 0)
     }
+
+    package func isBusyHolder(owner: Int) -> Bool { hasBusyHolders && abandonsLocks(owner: owner) }
 
     /// The trial waits for its end, so it is short unless it has to outlast a restart.
     package var leaseOfAbandonedLocks: UInt64 {

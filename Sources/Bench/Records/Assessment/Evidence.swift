@@ -63,14 +63,24 @@ struct Evidence {
         guard let tally = load.abandonedLocks, tally.hasHeldLock else { return nil }
         guard tally.refused > 0 else { return "not even free locks were granted when the end of leases was tested" }
         let time = DurationText.write(record.plan.patienceWithAbandonedLocks)
+        guard !record.plan.hasBusyHolders else {
+            return "a lock whose request a fault had cut short was still held \(time) after its lease"
+        }
+        let finding = "after the faults, a lock that its holder never released was still held \(time) after its lease"
+        if load.hasRunningHolders {
+            return finding + "; a library may have renewed it, since further adapters for such holders didn't start"
+        }
         let mayHaveNone = tally.freed == 0 && record.plan.isFromFile
-        return "after the faults, a lock that its holder never released was still held \(time) after its lease"
+        return finding
             + (mayHaveNone ? "; if no lock is meant to end with its lease, add 'leases: false' to the file" : "")
     }
 
     private func untestedLeases(_ load: LoadObservation) -> String? {
-        guard let tally = load.abandonedLocks, tally.early == 0 || tally.late == 0 else { return nil }
-        return "no lock was granted \(tally.early == 0 ? "before" : "after") the faults to test that its lease ends"
+        guard let tally = load.abandonedLocks else { return nil }
+        guard tally.early > 0 else { return "no lock was granted before the faults to test that its lease ends" }
+        guard !record.plan.hasBusyHolders else { return nil }
+        guard tally.late > 0 else { return "no lock was granted after the faults to test that its lease ends" }
+        return tally.contested > 0 ? nil : "no lock that was taken over after its lease was ever granted again"
     }
 
     /// The servers were never struck, so a lock's lasting holder explains the outage.
@@ -93,7 +103,7 @@ struct Evidence {
     private var failedQuietRepeat: String? {
         let repetition =
             record.plan.isDrill ? "in the repeat of the drill" : "when the faults were repeated on fresh nodes"
-        return block.quietRepeat?.gap.map { "\(repetition) with no lock held, \($0)" }
+        return block.quietRepeat?.gap.map { "\(repetition), \($0)" }
     }
 
     private var unrepeatedDrill: String? {

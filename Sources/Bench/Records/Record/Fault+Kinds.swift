@@ -64,12 +64,12 @@ extension TrialRecord {
     /// The faults of the window, and those after it.
     package var allFaults: [FaultRecord] { faults + (laterFaults ?? []) }
 
-    /// Whether the later faults struck while no lock was held. Those never cut the power.
+    /// Whether the later faults struck while the load held no lock. Those never cut the power.
     package var hasQuietRepeat: Bool { laterFaults?.contains { $0.form?.powerLoss != nil } == false }
 
     /// Says what happened in such a repeat.
     package var wordsOfQuietRepeat: String {
-        (plan.isDrill ? "your commands ran" : "fresh nodes got the faults") + " again with no lock held"
+        (plan.isDrill ? "your commands ran" : "fresh nodes got the faults") + " again while the load rested"
     }
 
     /// The faults that took effect, without the commands of a drill.

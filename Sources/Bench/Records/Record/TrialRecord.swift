@@ -67,7 +67,7 @@ public struct TrialRecord: Sendable, Codable {
     public var events: [NamedCount] = []
     /// The injected faults, in order.
     public var faults: [FaultRecord] = []
-    /// The faults after the window: further losses of power, or repeats with no lock held; nil if there were none.
+    /// The faults after the window: further losses of power, or repeats while the load rests; nil if there were none.
     package var laterFaults: [FaultRecord]?
     /// Unplanned events of servers; nil if there were none.
     package var incidents: [IncidentRecord]?

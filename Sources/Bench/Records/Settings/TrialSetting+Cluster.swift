@@ -80,7 +80,7 @@ extension TrialSetting {
     package static let repeatDrill = TrialSetting(
         name: "repeat-drill", appliesTo: \.sharesServers, reading: .init(into: \.drillCheck) { $0.healthCheck },
         help:
-            "Lets a drill's commands run up to twice more, while no lock is held. A fenced lock from a system file "
+            "Lets a drill's commands run up to three more times, while the load rests. A fenced lock from a system file "
             + "needs that to pass. Give a command that succeeds only while all servers are healthy. It must "
             + "succeed before the drill, and each repeat waits up to 2 minutes for it.",
         example: "etcdctl endpoint health --cluster", number: .one, keepsCommas: true,

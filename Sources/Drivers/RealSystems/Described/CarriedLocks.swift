@@ -21,6 +21,8 @@ final class CarriedLocks {
     private var held: [UInt32: (release: Request, deaths: Int)] = [:]
     /// Until when the release of each acquisition in doubt is repeated, by its owner.
     private var doubted: [Bytes: UInt64] = [:]
+    /// The releases of a busy holder's failed requests, which wait for its next release so that they mend nothing.
+    private var withheld: [UInt32: [Request]] = [:]
     private var acquisitions = 0
     /// The least time in which a staked lock was refused, and when this client may next ask for one again.
     private var quickestRefusal = UInt64.max
@@ -51,7 +53,8 @@ final class CarriedLocks {
             let isStaked = LockSource.isStaked(lock, options: servers.request.plan.workload)
             call.restart = { [unowned call, self] in acquire(request, for: user, attempt: 0, isStaked: isStaked, call) }
             call.onFailure = { [unowned call, self] failure in
-                if failure.isUnknown { abandon(Self.release(of: request, at: call.adapter), call.hub, isHeld: false) }
+                guard failure.isUnknown else { return }
+                mend(with: Self.release(of: request, at: call.adapter), for: user, call.hub, isHeld: false)
             }
             acquire(request, for: user, attempt: 0, isStaked: isStaked, call)
         case .release(_, let user, _):
@@ -59,7 +62,8 @@ final class CarriedLocks {
             guard deaths == carrier.seat.deaths else {
                 return call.fail(.unknown(.disconnected, "the holder was killed"))
             }
-            call.onFailure = { [hub = call.hub, self] _ in abandon(request, hub, isHeld: true) }
+            for earlier in withheld.removeValue(forKey: user) ?? [] { abandon(earlier, call.hub, isHeld: true) }
+            call.onFailure = { [hub = call.hub, self] _ in mend(with: request, for: user, hub, isHeld: true) }
             carrier.send(request, call) {
                 if case .done = $0 { call.answer(.released(true)) } else { call.answer(.released(false)) }
             }
@@ -109,6 +113,13 @@ final class CarriedLocks {
             let waited = (sent - min(sent, call.started)) / 1_000
             call.answer(.granted(LockGrant(token: number, arrival: 0, waitedMicroseconds: waited)))
         }
+    }
+
+    private func mend(with release: Request, for user: UInt32, _ hub: ClientHub, isHeld: Bool) {
+        guard held[user] != nil, servers.request.plan.isBusyHolder(owner: Int(user)) else {
+            return abandon(release, hub, isHeld: isHeld)
+        }
+        withheld[user, default: []].append(release)
     }
 
     /// Frees a lock that may be held without its user knowing, so that the others needn't wait for the lease.

@@ -34,6 +34,8 @@ struct AbandonedLockTests {
         var now: UInt64 = 0
         var holds: [UInt16: (since: UInt64, lease: UInt64)] = [:]
         var hasTwoHolders = false
+        /// The next grant after this time gets no lease, and its request fails.
+        var crash: UInt64?
         private var leaseEnds: [UInt16: UInt64] = [:]
         private var alarms: [(due: UInt64, work: (UInt64) -> Void)] = []
         private var locks: UInt16 = 0
@@ -68,6 +70,11 @@ struct AbandonedLockTests {
             if flaw == .refusesShortLeases, lease < .seconds(10) { return alarms.append((now, { then(nil, $0) })) }
             if isBusy, flaw == .renewsOnRefusal { holds[lock] = (now, lease) }
             guard !isBusy, !isDown else { return alarms.append((now + .milliseconds(500), { then(nil, $0) })) }
+            if let crash, now >= crash {
+                self.crash = nil
+                holds[lock] = (now, .seconds(1_000))
+                return alarms.append((now, { then(nil, $0) }))
+            }
             if holds[lock] == nil || flaw != .takesOverOldLease { holds[lock] = (now, lease) }
             hasTwoHolders = hasTwoHolders || leaseEnds[lock, default: 0] > now
             leaseEnds[lock] = now + lease
@@ -111,11 +118,31 @@ struct AbandonedLockTests {
         #expect(areServed == endsLeases && locks.tally.hasHeldLock != endsLeases)
         #expect(server.hasTwoHolders == (flaw == .takesOverOldLease))
         #expect(locks.tally.early == 18 && locks.tally.late == 3)
+        // This server lets nobody wait, so only a second holder counts.
+        #expect((locks.tally.contested > 0) == server.hasTwoHolders)
         #expect((locks.tally.refused == 0) == endsLeases)
         var isClosed = false
         locks.close { isClosed = true }
         server.run(until: .seconds(171))
         #expect(isClosed && server.holds.isEmpty)
+    }
+
+    @Test("busy holders leave a lock whose request has failed to its lease", arguments: [false, true])
+    func halfDone(crashes: Bool) throws {
+        let server = Server(.none)
+        server.crash = crashes ? .milliseconds(50) : nil
+        var plan = try plan("2s kill 0", "3s restart 0")
+        plan.pauseOfBusyHolders = 0
+        let locks = AbandonedLocks(plan, rivals: [0], requestsWithLease: server.requests)
+        locks.leadUp(at: 0, windowStart: 0)
+        server.run(until: .milliseconds(200))
+        locks.abandonLast(at: server.now) { locks.visits(at: server.now).run(at: server.now) { _ in } }
+        server.run(until: .seconds(170))
+        #expect(locks.tally.freed == min(plan.clients, BusyHolders.most))
+        #expect(locks.tally.hasHeldLock == crashes && !server.hasTwoHolders)
+        locks.close {}
+        server.run(until: .seconds(171))
+        #expect(server.holds.isEmpty)
     }
 
     @Test("only the holders count as abandoning their locks")

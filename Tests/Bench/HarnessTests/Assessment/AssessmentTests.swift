@@ -29,6 +29,7 @@ struct AssessmentTests {
         { $0.load?.divergence = "the nodes disagreed" },
         { $0.load?.lacksRewrites = true },
         { $0.load?.lacksLaterService = true },
+        { $0.load?.abandonedLocks = AbandonedLockTally(early: 4, late: 1, freed: 5, refused: 0, contested: 0) },
         { $0.furtherLosses = [[FaultRecord(fault: "power-off 0", afterNanoseconds: 0, failure: "node 0 was down")]] },
         { $0.quietRepeat = QuietObservation(gap: "the load didn't begin") },
         { $0.load?.earlyEnd = "the simulation reached its limit" },

@@ -33,6 +33,16 @@ struct QuietRepeatTests {
         #expect(cued.map(\.description).joined(separator: "; ") == repeated)
     }
 
+    @Test("a lock with leases gets some under busy holders, fenced or not")
+    func busyHolders() throws {
+        var seen = try fencedLock()
+        seen.load?.abandonedLocks = AbandonedLockTally(early: 4, late: 1, freed: 5, refused: 0, contested: 5)
+        let kinds = { QuietRepeat.all(after: seen, isSearch: false).map(\.plan.hasBusyHolders) }
+        #expect(kinds() == [false, false, true, true, true, true])
+        seen.history?.verdicts.removeLast()
+        #expect(kinds() == [true, true, true, true])
+    }
+
     @Test("only a user's fenced lock that would pass gets them")
     func need() throws {
         let sound = try fencedLock()
