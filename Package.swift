@@ -509,7 +509,7 @@ let package = Package(
                 "first_screen.py", "Lies/products", "Lies/small_bank.py", "OwnSystems/replicas.py",
                 "OwnSystems/store.py", "OwnSystems/dirty.py", "OwnSystems/durable.py", "OwnSystems/batches.py",
                 "OwnSystems/forwarder.py", "OwnSystems/one_log.py", "OwnSystems/shared_log.py",
-                "OwnSystems/bank_adapter.py",
+                "OwnSystems/bank_adapter.py", "OwnSystems/renewing_adapter.py", "OwnSystems/small_adapter.py",
                 "OwnSystems/compacting.py",
                 "OwnSystems/libraries.py", "OwnSystems/small_http.py", "OwnSystems/checkpoints.py",
                 "OwnSystems/synced_cluster.py", "OwnSystems/quorum.py", "OwnSystems/preallocated.py",

@@ -1,4 +1,6 @@
-/// Which holders of abandoned locks stand still. Those of the locks from before a fault stop first.
+/// Which holders of abandoned locks stand still.
 package enum HolderState: Sendable {
-    case earlyStopped, allStopped, resumed
+    /// Those that have taken the latest locks stop too, and others take their place.
+    case relieved
+    case allStopped, resumed
 }

@@ -136,7 +136,7 @@ extension ClusterTrial {
             afterDeath: { [load] in load.tell(.noteDeath) },
             strike: { [self] text, fault in
                 environment.live?.strike(text)
-                stopHolders(before: fault)
+                relieveHolders()
                 onStrike(fault)
                 load.tell(fault == nil ? .beginPeriod(text) : .strike(text))
             })

@@ -32,7 +32,7 @@ extension DescribedServers {
         }
         let started = try Adapters(
             command, in: system.file.folder, environments: environments,
-            clients: system.clientsWithAdapters(in: request.plan), holders: system.adaptersOfHolders(in: request.plan),
+            clients: system.clientsWithAdapters(in: request.plan), holders: system.shiftsOfHolders(in: request.plan),
             hosts: layout?.hostNetwork,
             filter: filterOfAdapters.value, request, isOneSocket: isOneSocket)
         adapters.set(started)
@@ -54,7 +54,7 @@ extension DescribedServers {
             within: Patience(nanoseconds: system.file.startNanoseconds) { [request] in request.isCancelled })
     }
 
-    func setHolders(_ state: HolderState) { adapters.value?.setHolders(state) }
+    func setHolders(_ state: HolderState) -> Bool { adapters.value?.setHolders(state) ?? true }
 
     /// Lets the adapters of all clients run again, for the requests after the load.
     func reviveAdapters() {

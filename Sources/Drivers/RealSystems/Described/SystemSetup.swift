@@ -28,9 +28,9 @@ struct SystemSetup: Sendable {
         return (0..<plan.clients).last(where: plan.strands).map { $0 + 1 } ?? 0
     }
 
-    /// How many further adapters hold only abandoned locks. Each half reaches up to three nodes, since some may be down.
-    func adaptersOfHolders(in plan: PlannedTrial) -> Int {
-        hasAdapters && file.hasLeases && plan.abandonsLocks ? 2 * min(plan.nodes, 3) : 0
+    /// The further adapters that hold only abandoned locks; nil if there are none.
+    func shiftsOfHolders(in plan: PlannedTrial) -> HolderShifts? {
+        hasAdapters && file.hasLeases && plan.abandonsLocks ? HolderShifts(plan) : nil
     }
 
     var isMaelstrom: Bool { if case .maelstrom = file.client { true } else { false } }

@@ -17,6 +17,7 @@ final class Adapters: @unchecked Sendable {  // only the trial's thread uses the
     private let nodes: Int
     /// The places of those holders' adapters, which come last, and the ones among them that take new locks.
     private let holders: Range<Int>
+    private let widthOfShift: Int
     private let activeHolders = Guarded(0..<0)
     /// Nil for one that a fault has killed.
     private var groups: [ProcessGroup?] = []
@@ -27,20 +28,21 @@ final class Adapters: @unchecked Sendable {  // only the trial's thread uses the
     /// - Parameters:
     ///   - environments: the variables of each node's adapter.
     ///   - clients: how many have adapters of their own. These have the places after the nodes'.
-    ///   - holders: how many are for abandoned locks.
+    ///   - shifts: those for abandoned locks; nil if there are none.
     init(
-        _ command: String, in folder: String, environments: [[String: String]], clients: Int, holders: Int,
-        hosts: NamespaceNetwork?,
+        _ command: String, in folder: String, environments: [[String: String]], clients: Int,
+        holders shifts: HolderShifts?, hosts: NamespaceNetwork?,
         filter: CallFilter?, _ request: DeploymentRequest, isOneSocket: Bool
     ) throws {
         let logs = hosts?.folder ?? request.folder
         try AtomicFile.makeFolder(logs)
         nodes = environments.count
-        let count = nodes + clients + holders
-        self.holders = count - holders..<count
+        let count = nodes + clients + (shifts?.adapters ?? 0)
+        holders = nodes + clients..<count
+        widthOfShift = shifts?.width ?? 0
         outputs = (0..<count).map { ServerProgram.expanded("\(logs)/adapter\($0).log") }
         bound = OutputBound(outputs)
-        network = try MessageNetwork(nodes: count, seed: request.plan.seed, isTraced: false, optional: self.holders)
+        network = try MessageNetwork(nodes: count, seed: request.plan.seed, isTraced: false, optional: holders)
         start = { [network, outputs] place in
             var environment = environments[place % environments.count]
             environment[Self.marker] = "\(place)"
@@ -54,7 +56,7 @@ final class Adapters: @unchecked Sendable {  // only the trial's thread uses the
                 return try filter?.start(Links.adapter(at: place), start) ?? start()
             }
         }
-        for place in 0..<count { groups.append(self.holders.contains(place) ? nil : try start(place)) }
+        for place in 0..<count { groups.append(holders.contains(place) ? nil : try start(place)) }
     }
 
     deinit {
@@ -88,7 +90,7 @@ final class Adapters: @unchecked Sendable {  // only the trial's thread uses the
             groups[place].map { $0.status == nil } == true && !network.isReady(place) && !network.isExpelled(place)
         }
         while holders.contains(where: isStarting), !patience.isOver { Pause.milliseconds(10) }
-        if holders.allSatisfy(network.isReady) { return activeHolders.set(holders.prefix(holders.count / 2)) }
+        if holders.allSatisfy(network.isReady) { return activeHolders.set(holders.prefix(widthOfShift)) }
         for place in holders { groups[place] = nil }
     }
 
@@ -98,11 +100,19 @@ final class Adapters: @unchecked Sendable {  // only the trial's thread uses the
         return places.isEmpty ? nil : places.lowerBound + client % places.count
     }
 
-    func setHolders(_ state: HolderState) {
-        guard !activeHolders.value.isEmpty else { return }
-        activeHolders.set(holders.suffix(holders.count / 2))
-        let places = state == .earlyStopped ? holders.prefix(holders.count / 2) : holders
-        for place in places { groups[place]?.send(state == .resumed ? SIGCONT : SIGSTOP) }
+    /// Returns false if the holders' adapters have failed to start.
+    func setHolders(_ state: HolderState) -> Bool {
+        let active = activeHolders.value
+        guard !active.isEmpty else { return holders.isEmpty }
+        if state == .relieved {
+            let next = holders[active.upperBound...].prefix(widthOfShift)
+            guard !next.isEmpty else { return true }
+            activeHolders.set(next)
+        }
+        for place in state == .relieved ? active : holders {
+            groups[place]?.send(state == .resumed ? SIGCONT : SIGSTOP)
+        }
+        return true
     }
 
     /// The variable with an adapter's place.

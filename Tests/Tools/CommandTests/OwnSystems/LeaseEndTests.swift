@@ -6,6 +6,8 @@ import Tier
 struct LeaseEndTests {
     private static let flags = "--think 5ms --warm-up 0s --duration 3s --lease 3s --fault '1s kill 1 for 500ms'"
 
+    private static let renewing = "adapter: \(OwnSystem.python("renewing_adapter.py"))"
+
     private static func requests(lease: String) -> String {
         """
         http:
@@ -14,15 +16,17 @@ struct LeaseEndTests {
         """
     }
 
-    private func run(way: String, client: String, leases: Bool = true, flags: String = Self.flags) async throws -> (
-        record: TrialRecord, text: String
-    ) {
+    private func run(way: String, client: String, leases: Bool = true, nodes: Int = 3, flags: String = Self.flags)
+        async throws -> (
+            record: TrialRecord, text: String
+        )
+    {
         let text = """
             service: lock
             promise: exclusive
             leases: \(leases)
             options: {way: \(way)}
-            nodes: 3
+            nodes: \(nodes)
             start: \(OwnSystem.python("shared_log.py"))
             client:
               \(client)
@@ -61,7 +65,31 @@ struct LeaseEndTests {
 
     @Test("a library may renew its locks for as long as it runs", .enabled(if: Tier.isAll))
     func sessions() async throws {
-        let (record, text) = try await run(way: "sound", client: "adapter: \(OwnSystem.python("renewing_adapter.py"))")
+        let (record, text) = try await run(way: "sound", client: Self.renewing)
         #expect(record.verdict.isCorrect && record.untested == nil, "\(text)")
+    }
+
+    @Test("its renewals don't hide a lease that only the second restart loses", .enabled(if: Tier.isAll))
+    func secondRestart() async throws {
+        let flags = "--think 5ms --warm-up 0s --duration 9s --lease 3s --fault '1s kill 0 for 300ms'"
+        let (record, text) = try await run(
+            way: "relapse", client: Self.renewing, nodes: 1, flags: flags + " --fault '6s kill 0 for 300ms'")
+        #expect(record.verdict.reason?.contains("never released was still held") == true, "\(text)")
+    }
+
+    @Test("a grant that comes after its deadline is released", .enabled(if: Tier.isAll))
+    func lateGrant() async throws {
+        let flags = "--clients 1 --key-count 1000 --keys uniform --timeout 1s --lease 3s --fault '2s pause 0 for 200ms'"
+        let (record, text) = try await run(
+            way: "late", client: Self.renewing, nodes: 1, flags: flags + " --think 5ms --warm-up 0s --duration 4s")
+        #expect(record.verdict.isCorrect, "\(text)")
+    }
+
+    @Test("a crash between a lock and its lease gets no pass", .enabled(if: Tier.isAll))
+    func halfDone() async throws {
+        let (record, text) = try await run(
+            way: "halved", client: Self.requests(lease: "$LEASE_MS"), nodes: 1,
+            flags: Self.flags.replacing("kill 1", with: "kill 0"))
+        #expect(record.verdict.reason?.contains("still held") == true, "\(text)")
     }
 }

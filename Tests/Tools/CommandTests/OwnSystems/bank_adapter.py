@@ -3,7 +3,8 @@
 import http.client
 import json
 import os
-import sys
+
+from small_adapter import answer, requests
 
 node = http.client.HTTPConnection(os.environ["ADDRESS"])
 
@@ -21,10 +22,5 @@ def ask(request):
         return {"type": "error", "code": code}
 
 
-for line in sys.stdin:
-    message = json.loads(line)
-    request = message["body"]
-    body = {"type": request["type"] + "_ok", "in_reply_to": request["msg_id"]}
-    if request["type"] != "init":
-        body |= ask(request)
-    print(json.dumps({"src": message["dest"], "dest": message["src"], "body": body}), flush=True)
+for message in requests():
+    answer(message, ask(message["body"]))

@@ -1,12 +1,15 @@
-"""Passes a lock's requests on to a node of `shared_log.py`. A thread renews all its leases."""
+"""Passes a lock's requests on to a node of `shared_log.py`. A thread renews all its leases.
+
+If $WAY is `late`, the first request waits for 1.5 s.
+"""
 
 import http.client
-import json
 import os
-import sys
 import threading
 import time
 from pathlib import Path
+
+from small_adapter import answer, requests
 
 heartbeat = Path(f"heartbeat-{os.getpid()}")
 heartbeat.touch()
@@ -30,11 +33,13 @@ def ask(request):
         node.close()
 
 
+def pass_on(message):
+    answer(message, ask(message["body"]))
+
+
 threading.Thread(target=renew, daemon=True).start()
-for line in sys.stdin:
-    message = json.loads(line)
-    request = message["body"]
-    body = {"type": request["type"] + "_ok", "in_reply_to": request["msg_id"]}
-    if request["type"] != "init":
-        body |= ask(request)
-    print(json.dumps({"src": message["dest"], "dest": message["src"], "body": body}), flush=True)
+for number, message in enumerate(requests()):
+    if number == 0 and os.environ["WAY"] == "late":
+        threading.Timer(1.5, pass_on, [message]).start()
+    else:
+        pass_on(message)

@@ -15,6 +15,8 @@ $WAY says what a restarted node lacks of the rows that it had applied:
 - deaf-gap: the same for 600 ms, but only those that change a key.
 - endless: the ends of its leases.
 - timeless: nothing, but no lease ends that it grants from then on.
+- relapse: nothing at first. Its second restart loses the end of each running lease, until that is renewed.
+- halved: nothing, but it writes a lock before the end of its lease.
 - slow: nothing, but each node takes 50 ms for a request.
 
 A lease is a number of milliseconds, `none`, or `heartbeat-ID` for 3 s from that file's latest change.
@@ -47,6 +49,13 @@ if way == "old":
 data = {key: value for _, key, value in rows}
 if way == "endless":
     data = {key: hold and (hold[0], math.inf) for key, hold in data.items()}
+starts = Path(os.environ["DATA"]) / "starts"
+with starts.open("a") as tally:
+    tally.write(".")
+start = time.time()
+lost_leases = set()
+if way == "relapse" and starts.stat().st_size == 3:
+    lost_leases = {hold[1] for hold in data.values() if hold and os.path.getmtime(hold[1]) + 3 > start}
 if way == "one" and rows:
     del data[[key for key in data if re.search(r"k[1-9]\d{3,5}$", key)][-1]]
 if way in ("missed", "deaf", "merge", "head", "gap", "deaf-gap") and rows:
@@ -108,6 +117,8 @@ def take_or_release(key, owner, lease_ms):
     holder, end = data.get(key) or (None, 0)
     if lease_ms == "0":
         return ({key: None}, (200, "")) if holder == owner else ({}, (409, ""))
+    if end in lost_leases and os.path.getmtime(end) < start:
+        return {}, (409, "")
     if (os.path.getmtime(end) + 3 if isinstance(end, str) else end) > time.time():
         return {}, (409, "")
     if lease_ms.startswith("heartbeat-"):
@@ -136,6 +147,9 @@ def handle(key, body, _):
         fcntl.flock(log, fcntl.LOCK_EX)
         follow()
         written, answer = apply(key, body)
+        if way == "halved" and written.get(key):
+            log.write(json.dumps([time.time(), key, (written[key][0], math.inf)]) + "\n")
+            time.sleep(0.005)
         log.write("".join(json.dumps([time.time(), *row]) + "\n" for row in written.items()))
         follow()
         fcntl.flock(log, fcntl.LOCK_UN)

@@ -1,0 +1,43 @@
+import ProtocolKit
+
+/// The groups of adapters that hold a trial's abandoned locks, one after the other.
+///
+/// A library's next renewal could repair a lease that a fault has lost. So a group stops when a fault strikes.
+package struct HolderShifts: Equatable {
+    package static let mostAdapters = 12
+    /// Each group reaches so many nodes, since some may be down.
+    private static let mostNodes = 3
+    /// An adapter may serve one request at a time, and a fault should meet several.
+    private static let ofBusyHolders = 6
+
+    /// The number of adapters in each group.
+    package let width: Int
+    /// The positions of the faults at which the next group takes over.
+    package let changes: Set<Int>
+
+    package init(_ plan: PlannedTrial) {
+        guard !plan.hasBusyHolders else {
+            width = Self.ofBusyHolders
+            changes = []
+            return
+        }
+        width = max(1, min(plan.nodes, Self.mostNodes))
+        let faults = plan.faults
+        let crashes = faults.indices.filter { faults[$0].command != nil || faults[$0].form?.killedNode != nil }
+        // A node that rejoins may lose the leases that it has missed.
+        let others = faults.indices.filter {
+            faults[$0].threatensState
+                || (plan.nodes > 1 && faults[$0].form?.isEnding == true && !faults[$0].namesHolder)
+        }
+        let byNeed = crashes.prefix(1) + crashes.suffix(1) + crashes + others
+        let moments = byNeed.map { Self.first(strikingWith: $0, in: faults) }.uniqued()
+        changes = Set(moments.prefix(Self.mostAdapters / width - 1))
+    }
+
+    package var adapters: Int { width * (changes.count + 1) }
+
+    private static func first(strikingWith place: Int, in faults: [TimedFault]) -> Int {
+        let time = faults[place].afterNanoseconds
+        return faults.firstIndex { $0.afterNanoseconds == time } ?? place
+    }
+}
