@@ -32,6 +32,8 @@ protocol AnyServiceSession: AnyObject {
     func makeRecoveryVisits(isWide: Bool) -> [Visits]
     /// Ends a user's attempt in flight, if there is one, as that of a client that was killed.
     func abandonAttempt(of user: Int, at now: UInt64, in session: LoadSession)
+    /// The same for a client's requests beside the load.
+    func abandonSideRequests(ofClient client: Int, at now: UInt64, in session: LoadSession)
     /// Reports the operations still in flight to the judge.
     func giveUpOperations(at now: UInt64, in session: LoadSession)
     /// Hands the operations that have ended to a judge that generators share.

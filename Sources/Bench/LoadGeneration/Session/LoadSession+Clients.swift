@@ -29,6 +29,7 @@ extension LoadSession {
             let waiting = stoppedClients.removeValue(forKey: client)?.waiting ?? []
             for attempt in waiting { calls.send(attempt, now, self) }
             stoppedClients[client] = (true, [])
+            service.abandonSideRequests(ofClient: client, at: now, in: self)
         case (.kill, nil), (.kill, false):
             stoppedClients[client] = (true, stoppedClients[client]?.waiting ?? [])
             for attempt in stoppedClients[client]?.waiting ?? [] { load.withdraw(attempt.user, at: now) }
@@ -36,6 +37,7 @@ extension LoadSession {
             for user in load.users.indices where load.users[user].client == client {
                 service.abandonAttempt(of: user, at: now, in: self)
             }
+            service.abandonSideRequests(ofClient: client, at: now, in: self)
         case (.resume, false), (.restart, true):
             let waiting = stoppedClients.removeValue(forKey: client)?.waiting ?? []
             if fault == .restart { ownClients?.restart(client) } else { ownClients?.setPaused(client, false) }

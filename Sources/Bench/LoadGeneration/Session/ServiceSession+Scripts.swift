@@ -118,6 +118,11 @@ extension ServiceSession {
         return (replicaPass + place % clients.count) % count
     }
 
+    func abandonSideRequests(ofClient client: Int, at now: UInt64, in session: LoadSession) {
+        let own = side?.underWay.filter { $0.value.client == client } ?? [:]
+        for id in own.keys.sorted() { otherEnded(OperationID(id), .indeterminate(.disconnected), at: now, in: session) }
+    }
+
     /// Handles the completion of a scripted operation, a stake's or a deletion.
     func otherEnded(
         _ id: OperationID, _ completion: Completion<ProvidedService.Result>, at now: UInt64, in session: LoadSession
