@@ -106,7 +106,7 @@ struct RunSummary {
         {
             texts.append("No trial has measured \(name).")
         }
-        if !rows.isEmpty, rows.allSatisfy({ !$0.plan.subject.hasUsers }) {
+        if !rows.isEmpty, rows.allSatisfy({ !$0.plan.subject.hasUsers && !$0.plan.isFromFile }) {
             texts.append("For a ring that serves over sockets: coordbench run sharded-store")
         }
         return texts.map { Sentence(text: $0) }

@@ -47,6 +47,11 @@ struct ViolationStory {
             .map { "\($0.actorAndNode), outside the cycle: \($0.label)." }
     }
 
+    private func isOfFurtherUser(_ event: Counterexample.Event) -> Bool {
+        guard let match = event.actor.wholeMatch(of: /c(?:lient )?(\d+)/), let user = Int(match.1) else { return false }
+        return user >= record.plan.owner(ofFurtherUser: 0, client: 0)
+    }
+
     var command: String { ReproduceCommand.text(of: record.plan) }
 
     /// A missed write may also be a stale read. It is called lost only if a node died between the write and the read,
@@ -161,6 +166,11 @@ struct ViolationStory {
         }
         if example.symptom != .missedWrite, since.contains(where: { $0.text.hasPrefix("power-off") }) {
             let hint = "The loss of power may have taken a write that was acknowledged, or that an answer had shown. "
+            table.caption = (hint + table.caption).trimmed
+        }
+        if record.plan.family == .locks, events.contains(where: isOfFurtherUser) {
+            let hint =
+                "Clients from c\(record.plan.clients * record.plan.inFlight) on are further ones, which test locks around faults. "
             table.caption = (hint + table.caption).trimmed
         }
         if record.hasQuietRepeat {

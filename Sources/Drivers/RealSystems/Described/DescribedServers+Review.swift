@@ -94,7 +94,7 @@ extension DescribedServers {
             seen.adapterLimit = "the adapter is the bottleneck: it used \(percent(busiest))"
         } else if Double(network) > Self.busyShare * time {
             seen.adapterLimit = "the network of messages is the bottleneck: it used \(percent(network))"
-        } else if let servers = record.server.processorNanoseconds, sum > max(servers, own),
+        } else if let servers = record.server.processorNanoseconds, sum > max(servers, own), Double(sum) > time / 2,
             let host = record.hostActivity,
             host.idleNanoseconds < host.totalNanoseconds / 4
         {

@@ -75,6 +75,7 @@ extension EtcdServers {
 
     func observe(_ trial: TrialRecord, _ control: Control) -> ServerObservation {
         var seen = ServerObservation()
+        guard trial.plan.subject.sharesServers else { return seen }
         guard let before = spaces.value.first?.sizeBytes, let after = (try? space(of: 0, control))?.sizeBytes,
             after > before
         else { return seen }
