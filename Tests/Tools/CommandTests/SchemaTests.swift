@@ -80,7 +80,7 @@ private struct SchemaFields {
     /// Types whose JSON isn't made of their stored properties, and properties that aren't written.
     private static let exceptions = [
         "LatencyHistogram", "Timeline", "OperationRecord.knownServedShare", "PlannedTrial.isQuietRepeat",
-        "PlannedTrial.pauseOfBusyHolders",
+        "PlannedTrial.hasBusyHolders",
     ]
 
     private let definitions: [String: Node]

@@ -68,6 +68,8 @@ package final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind 
         case .stake(let fault): for session in sessions(first: true) { session.stake(before: fault) }
         case .probeLock(let client): for session in sessions(first: true) { session.probeLock(by: client) }
         case .testRecovery(let isWide): for session in sessions(first: true) { session.testRecovery(isWide: isWide) }
+        case .startBusyHolders: for session in sessions(first: true) { session.startBusyHolders() }
+        case .stopBusyHolders: for session in sessions(first: true) { session.stopBusyHolders() }
         case .abandonLastLocks: for session in sessions(first: true) { session.abandonLastLocks() }
         case .testLeases: for session in sessions(first: true) { session.testLeases() }
         case .beginBlackout: for session in sessions { session.beginBlackout() }

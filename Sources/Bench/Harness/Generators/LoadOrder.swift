@@ -14,6 +14,8 @@ package enum LoadOrder: Sendable, Codable {
     case stake(before: Int)
     case probeLock(client: Int)
     case testRecovery(isWide: Bool)
+    case startBusyHolders
+    case stopBusyHolders
     case abandonLastLocks
     case testLeases
     /// The next six are for the time in which all nodes are about to lose power.

@@ -3,30 +3,48 @@ import ProtocolKit
 import Records
 
 extension ClusterTrial {
+    /// Each kill meets a request between two of its steps only by chance.
+    private static let killsOfBusyHolders = 3
+
     /// Is called when a fault strikes. See ``HolderShifts``.
     func relieveHolders() {
         guard plan.abandonsLocks, HolderShifts(plan).changes.contains(strikes.count) else { return }
-        _ = deployment.abilities.setHolders?(.relieved)
+        setHolders(.relieved)
     }
+
+    /// Returns false if the processes that it needs have failed to start.
+    @discardableResult
+    func setHolders(_ state: HolderState) -> Bool { deployment.abilities.setHolders?(state) ?? true }
 
     /// Tests that the locks which their holders never released go to others.
-    ///
-    /// - Returns: what the verdict leaves out for want of service; nil if it leaves out nothing.
-    func testLeases() -> String? {
-        guard plan.abandonsLocks, load.status().abandonedLocks != nil else { return nil }
+    func testLeases() {
+        guard plan.abandonsLocks, load.status().abandonedLocks != nil else { return }
         // They release the locks that are left.
-        defer { _ = deployment.abilities.setHolders?(.resumed) }
-        guard isServingAgain else { return "the end of leases, because no lock was granted after the faults" }
+        defer { setHolders(.resumed) }
+        // Otherwise the row has no pass.
+        guard seen.awaitedKinds.isEmpty, seen.load?.lacksLaterService == false else { return }
+        guard seen.load?.isShortOfNodes == false || load.status().isServing else {
+            untested = "the end of leases, because the nodes that were left served nothing"
+            return
+        }
+        if !plan.hasBusyHolders { killBusyHolders() }
         load.awaitTest(.abandonLastLocks, environment.interruption)
-        seen.load?.hasRunningHolders = deployment.abilities.setHolders?(.allStopped) == false
+        if plan.hasBusyHolders { setHolders(.sparesKilled) }
+        if !setHolders(.allStopped) { seen.load?.hasRunningHolders = true }
         load.awaitTest(.testLeases, environment.interruption)
         if !environment.interruption.isRequested { seen.load?.abandonedLocks = load.status().abandonedLocks }
-        return nil
     }
 
-    /// Service that hasn't come back leaves the row without a pass, or invalid if nodes were to stay down.
-    private var isServingAgain: Bool {
-        guard seen.awaitedKinds.isEmpty, seen.load?.lacksLaterService == false else { return false }
-        return seen.load?.isShortOfNodes == false || load.status().isServing
+    /// Kills a library in the middle of its requests. New processes are left for the rivals that race.
+    private func killBusyHolders() {
+        guard deployment.abilities.setHolders != nil, !environment.isSearch || plan.seed % 4 == 0 else { return }
+        var areStarted = setHolders(.sparesStarted)
+        for _ in 0..<Self.killsOfBusyHolders where areStarted && !environment.interruption.isRequested {
+            load.awaitTest(.startBusyHolders, environment.interruption)
+            setHolders(.sparesKilled)
+            load.ask(.stopBusyHolders, parts: 1)
+            areStarted = setHolders(.sparesStarted)
+        }
+        if !areStarted { untested = "a client's death within a request, because further adapters didn't start" }
     }
 }

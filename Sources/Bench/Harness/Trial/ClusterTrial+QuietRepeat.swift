@@ -11,8 +11,9 @@ extension ClusterTrial {
         -> Observations
     {
         let repeats = QuietRepeat.all(after: first, isSearch: environment.isSearch)
-        guard !repeats.isEmpty else { return first }
         var seen = first
+        if let untested = QuietRepeat.untested(in: first) { seen.note(untested: untested) }
+        guard !repeats.isEmpty else { return seen }
         let check = DrillCheck(of: first.measured.plan, environment)
         let interruption = environment.interruption
         var sickness = check?.lastingFailure()
@@ -60,6 +61,9 @@ extension ClusterTrial {
             let users = QuietUsers(quiet, after: first, of: trial.load, on: trial.deployment, environment.interruption)
             trial.quietUsers = users
             if quiet.plan.isDrill { try trial.refuseAbsences(seenBy: users.probe) }
+            if quiet.plan.hasBusyHolders, !trial.setHolders(.sparesStarted) {
+                trial.seen.load?.hasRunningHolders = true
+            }
             if try trial.take(LoadTurn(whole: quiet.plan)) {
                 seen.add(quietRepeat: trial.finish(), disturbance: users.disturbance)
                 seen.evidence = trial.keepEvidence(of: seen)

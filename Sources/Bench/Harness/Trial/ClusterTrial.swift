@@ -44,7 +44,8 @@ final class ClusterTrial {
     var presences: PresenceWatch?
     /// Nil unless this is a ``QuietRepeat``.
     var quietUsers: QuietUsers?
-    private var untestedLeases: String?
+    /// What a pass leaves out, with a comma and the reason.
+    var untested: String?
     private var isStopped = false
     private let promise: any ServicePromise
 
@@ -272,7 +273,7 @@ extension ClusterTrial {
         seen.isInterrupted = environment.interruption.isRequested
         if !seen.isInterrupted { seen.notes += status.unmetSettings(of: load.plan) }
         judge()
-        if let untested = status.warningOfUntested ?? untestedLeases { seen.note(untested: untested) }
+        if let untested = status.warningOfUntested ?? untested { seen.note(untested: untested) }
         observeServers(reports)
         seen.hasNodeData = deployment.abilities.memberFiles.contains { !AtomicFile.names(in: $0.data).isEmpty }
         if !plan.isQuietRepeat { seen.evidence = keepEvidence(of: seen) }
@@ -290,7 +291,7 @@ extension ClusterTrial {
         let end = plan.hasCommands ? min(windowEnd, seen.windowStart + seen.measured.windowNanoseconds) : windowEnd
         seen.load?.overtimeNanoseconds = MonotonicClock.now() - end
         if waiting { repeatLosses() }
-        if waiting { untestedLeases = testLeases() }
+        if waiting { testLeases() }
         load.finish(insisting: waiting && seen.needsFinalReads, environment.interruption)
         let status = load.status()
         if let warning = status.warningOfLateTries {

@@ -24,7 +24,7 @@ struct QuietRepeat {
     private static let longestThinkNanoseconds = UInt64.seconds(20)
 
     /// A fault meets a request at the wrong moment only by chance. No further such repeat begins after that time.
-    static let withBusyHolders = (most: 4, nanoseconds: UInt64.seconds(12))
+    static let withBusyHolders = (most: 4, crashes: [8, 16], nanoseconds: UInt64.seconds(12))
 
     private(set) var plan: PlannedTrial
     let span: Span
@@ -48,12 +48,48 @@ struct QuietRepeat {
         return !repeats.isEmpty && Assessment.record(of: seen).verdict.isCorrect ? repeats : []
     }
 
-    private static func ofLeases(after seen: Observations, isSearch: Bool) -> [QuietRepeat] {
+    static func ofLeases(after seen: Observations, isSearch: Bool) -> [QuietRepeat] {
         let trial = seen.measured.plan
-        guard seen.load?.abandonedLocks != nil, !isSearch || trial.seed % 4 == 2 else { return [] }
+        guard seen.load?.abandonedLocks != nil, !isSearch || trial.seed % 4 == 2, allowsBusyHolders(trial) else {
+            return []
+        }
         var busy = QuietRepeat(of: trial, .eachFault)
-        busy.plan.pauseOfBusyHolders = trial.isDrill ? usersPause(in: trial) : 0
-        return Array(repeating: busy, count: isSearch || trial.isDrill ? 1 : withBusyHolders.most)
+        busy.plan.hasBusyHolders = true
+        guard !isSearch, !trial.isDrill else { return [busy] }
+        let series = withBusyHolders.crashes.compactMap(busy.crashing)
+        return [busy] + (series.isEmpty ? Array(repeating: busy, count: withBusyHolders.most - 1) : series)
+    }
+
+    /// The same crash several times in quick succession. Nil unless the faults only kill the same nodes together and
+    /// restart them, since a system may not tolerate other overlaps.
+    private func crashing(times: Int) -> QuietRepeat? {
+        let kills = plan.faults.prefix { if case .kill? = $0.form { true } else { false } }
+        let restarts = plan.faults.dropFirst(kills.count)
+        guard !kills.isEmpty, restarts.count == kills.count, restarts.allSatisfy(\.restartsNode),
+            kills.dropFirst().allSatisfy({ $0.cue == .atOnce }),
+            plan.faults.allSatisfy({ FaultResolver.roles(in: $0.text).isEmpty && $0.cue?.leaderLetter == nil })
+        else { return nil }
+        var cycle = plan.faults
+        for place in cycle.indices { cycle[place].cue = .atOnce }
+        // The other nodes serve before these are back.
+        cycle[0].cue = FaultCue(kills.count == plan.nodes ? .served : .up, plus: .milliseconds(150))
+        cycle[kills.count].cue = FaultCue(plus: .milliseconds(10))
+        var series = self
+        series.plan.faults = Self.cued(Array(repeatElement(cycle, count: times).joined()))
+        return series
+    }
+
+    /// Busy holders never pause, so running servers get them only if the user's load doesn't either.
+    private static func allowsBusyHolders(_ trial: PlannedTrial) -> Bool {
+        !trial.isDrill || (!trial.lacksQuietDrill && trial.arrival == .closed(thinkNanoseconds: 0))
+    }
+
+    /// What a pass of a drill leaves out for want of a repeat; nil if it leaves out nothing.
+    static func untested(in seen: Observations) -> String? {
+        let trial = seen.measured.plan
+        guard trial.isFromFile, seen.load?.abandonedLocks != nil, !allowsBusyHolders(trial) else { return nil }
+        guard trial.hasCommands, Assessment.record(of: seen).verdict.isCorrect else { return nil }
+        return "a server's crash within a request, because that test needs --repeat-drill, and no --rate or --think"
     }
 
     private static func ofCounter(after seen: Observations, isSearch: Bool) -> [QuietRepeat] {
@@ -134,14 +170,10 @@ struct QuietRepeat {
     /// Running servers get no more load than the user has asked for.
     private static func thinkNanoseconds(after trial: PlannedTrial) -> UInt64 {
         let least = UInt64.milliseconds(5)
-        return trial.isDrill ? max(least, usersPause(in: trial)) : least
-    }
-
-    /// The time between two acquisitions of one client, apart from its requests.
-    private static func usersPause(in trial: PlannedTrial) -> UInt64 {
-        if case .closed(let think) = trial.arrival { return think + trial.workload.holdNanoseconds }
+        guard trial.isDrill else { return least }
+        if case .closed(let think) = trial.arrival { return max(least, think + trial.workload.holdNanoseconds) }
         let think = Double(trial.clients) * 1e9 / (trial.offeredPerSecond ?? 1)
-        return UInt64(min(think, Double(longestThinkNanoseconds)))
+        return max(least, UInt64(min(think, Double(longestThinkNanoseconds))))
     }
 
     /// Leaves out the last faults, if they only repeat earlier ones that have come that often and have all ended.
@@ -162,7 +194,8 @@ struct QuietRepeat {
         var time: UInt64 = 0
         return faults.indices.map { place in
             var fault = faults[place]
-            let gap = place == 0 ? 0 : fault.afterNanoseconds - faults[place - 1].afterNanoseconds
+            let earlier = place == 0 ? fault.afterNanoseconds : faults[place - 1].afterNanoseconds
+            let gap = fault.afterNanoseconds - min(fault.afterNanoseconds, earlier)
             var cue = fault.cue ?? FaultCue(plus: gap)
             if place == first { cue = FaultCue(.served, plus: max(gap, leadNanoseconds), leader: cue.leaderLetter) }
             time += cue.leastNanoseconds

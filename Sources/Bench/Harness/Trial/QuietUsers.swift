@@ -100,6 +100,8 @@ final class QuietUsers {
         // Half of the remaining time is for the users' grants.
         let now = MonotonicClock.now()
         let latest = now + min(Self.longestWait, gap == nil ? .max : (end - min(end, now)) / 2)
+        // The first grant matters only to a counter.
+        guard !quiet.plan.hasBusyHolders else { return release() }
         let isRecovery = struck.command != nil || struck.form?.isEnding == true
         if isRecovery { waitForRejoining(until: latest) }
         if isRecovery || (struck.form?.killedNode != nil && next?.event == nil) {

@@ -34,6 +34,17 @@ extension LoadSession {
         }
     }
 
+    /// Starts the ``BusyHolders``. This test counts as over once they are at work. The load must be at rest.
+    package func startBusyHolders() {
+        loop.perform { [self] in
+            guard let abandonedLocks else { return }
+            recovery.isRunning = true
+            abandonedLocks.startBusyHolders(at: MonotonicClock.now()) { [unowned self] in visit([]) }
+        }
+    }
+
+    package func stopBusyHolders() { loop.perform { [self] in abandonedLocks?.stopBusyHolders() } }
+
     /// Takes the last ``AbandonedLocks``, once no other lock is held. The load must be at rest.
     package func abandonLastLocks() {
         loop.perform { [self] in

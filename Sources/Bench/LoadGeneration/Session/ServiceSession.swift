@@ -139,7 +139,9 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         }
         let isThreatened = plan.faults.contains(where: \.threatensState)
         let releasesLate = plan.isUsersOwn && plan.pausesHolder
-        guard seat.share.generator == 0, plan.isJudged, isThreatened || releasesLate else { return session }
+        guard seat.share.generator == 0, plan.isJudged, isThreatened || releasesLate || plan.abandonsLocks else {
+            return session
+        }
         side = SideRequests(of: session) { [invoke] in invoke($0, $1, $2, $3) }
         if releasesLate { session.lateRelease = side?.makeLateRelease() }
         if plan.isQuietRepeat { session.lockProbe = side?.makeLockProbe() }

@@ -6,11 +6,23 @@ import Records
 ///
 /// A server may restore a lock without its lease, or stop ending leases. All other holders release, which hides that.
 final class AbandonedLocks {
+    /// The rivals ask in this order.
+    private enum Kind: Comparable {
+        /// From after the load.
+        case late
+        /// The same, for the ``TakeoverRace`` with this number.
+        case raced(Int)
+        /// From the time of the load.
+        case early
+        /// The last one of a busy holder.
+        case halfDone
+    }
+
     private struct Lock {
         let number: UInt16
         let leaseEnd: UInt64
         let release: StakedLock.Release
-        let isFromBeforeTest: Bool
+        let kind: Kind
         /// The client that asks for it. A grant through another node could repair this client's node.
         var rival: Int
         var isFreed = false
@@ -21,7 +33,7 @@ final class AbandonedLocks {
     private struct Terms {
         var lease: UInt64
         let deadline: UInt64
-        let isEarly: Bool
+        var kind: Kind
     }
 
     /// How many each rival gets before the test. A holder may keep a connection.
@@ -44,8 +56,10 @@ final class AbandonedLocks {
     /// The shortest lease that the servers have granted.
     private var leastLease: UInt64
     private var locks: [Lock] = []
-    /// They stand in for all other holders, in a repeat of the faults that is meant for them.
-    private var busyHolders: BusyHolders?
+    private lazy var busyHolders = BusyHolders(plan, requestsWithLease: requestsWithLease) { [weak self] in
+        self?.locks.append(
+            Lock(number: $0.number, leaseEnd: $1 + $0.lease, release: $0.release, kind: .halfDone, rival: $0.client))
+    }
     private var contests = 0
     private var holders = 0
     private var takings = 0
@@ -70,10 +84,16 @@ final class AbandonedLocks {
     }
 
     var tally: AbandonedLockTally {
-        let early = locks.count(where: \.isFromBeforeTest)
-        return AbandonedLockTally(
-            early: early, late: locks.count - early, freed: locks.count(where: \.isFreed),
-            refused: locks.count { $0.isRefused && !$0.isFreed }, contested: contests)
+        let refused = locks.filter { $0.isRefused && !$0.isFreed }
+        var tally = AbandonedLockTally.empty
+        tally.early = locks.count { $0.kind == .early }
+        tally.late = locks.count { $0.kind < .early }
+        tally.halfDone = locks.count { $0.kind == .halfDone }
+        tally.freed = locks.count(where: \.isFreed)
+        tally.refused = refused.count
+        tally.refusedHalfDone = refused.count { $0.kind == .halfDone }
+        tally.contested = contests
+        return tally
     }
 
     // MARK: Holders
@@ -84,7 +104,10 @@ final class AbandonedLocks {
     func leadUp(at now: UInt64, windowStart: UInt64) {
         guard !hasLeadUp else { return }
         hasLeadUp = true
-        if let pause = plan.pauseOfBusyHolders { return startBusyHolders(pause: pause) }
+        guard !plan.hasBusyHolders else {
+            endSeries()
+            return busyHolders.start(lease: briefLease)
+        }
         let distances = plan.faults.filter { $0.threatensState || $0.awaitsHolder }.map {
             windowStart - min(now, windowStart) + $0.afterNanoseconds
         }
@@ -100,17 +123,6 @@ final class AbandonedLocks {
             }
         }
         if plan.followsEvents { beginSeries(at: now) }
-    }
-
-    private func startBusyHolders(pause: UInt64) {
-        endSeries()
-        busyHolders = BusyHolders(plan, pause: pause, requestsWithLease: requestsWithLease) { [weak self] in
-            self?.locks.append(
-                Lock(
-                    number: $0.number, leaseEnd: $1 + $0.lease, release: $0.release, isFromBeforeTest: true,
-                    rival: $0.client))
-        }
-        busyHolders?.start(clients: plan.clients, lease: briefLease)
     }
 
     /// Abandons locks that a node misses, or learns of while it catches up.
@@ -146,34 +158,53 @@ final class AbandonedLocks {
     private func abandonEarly(withLease lease: UInt64, throughNextNode: Bool = false, at now: UInt64) {
         guard !isTested, !isClosed, holders < Self.most * rivals.count else { return }
         let deadline = now + max(lease / 2, plan.pace.timeout(.seconds(2)))
-        abandon(on: Terms(lease: lease, deadline: deadline, isEarly: true), throughNextNode: throughNextNode)
+        abandon(on: Terms(lease: lease, deadline: deadline, kind: .early), throughNextNode: throughNextNode)
     }
 
     func endSeries() { isTested = true }
 
-    /// Abandons the last locks, which show whether leases from after the faults end. Calls back when all are taken.
-    func abandonLast(at now: UInt64, then done: @escaping () -> Void) {
-        guard !isClosed else { return }
-        if let busyHolders {
-            busyHolders.stop()
-        } else {
-            abandon(on: Terms(lease: briefLease, deadline: now + plan.pace.timeout(.seconds(15)), isEarly: false))
-        }
-        awaitTakings(at: now, then: done)
+    /// Calls back when they are at work, or have had the time for it.
+    func startBusyHolders(at now: UInt64, then done: @escaping () -> Void) {
+        busyHolders.start(lease: briefLease)
+        let end = now + plan.pace.timeout(.seconds(5))
+        wait(at: now, until: { [self] in busyHolders.grants >= 3 * BusyHolders.most || $0 >= end }) { _ in done() }
     }
 
-    private func awaitTakings(at now: UInt64, then done: @escaping () -> Void) {
+    func stopBusyHolders() { busyHolders.stop() }
+
+    /// Abandons the last locks, which show whether leases from after the faults end. Calls back when all are taken.
+    func abandonLast(at now: UInt64, then done: @escaping () -> Void) {
+        busyHolders.stop()
+        // A busy holder's request may last until its timeout, which the brief leases wouldn't.
+        wait(at: now, until: { [self] _ in busyHolders.count == 0 }) { [self] now in
+            if !plan.hasBusyHolders { takeLast(at: now) }
+            wait(at: now, until: { [self] _ in takings == 0 }) { _ in done() }
+        }
+    }
+
+    private func takeLast(at now: UInt64) {
+        var terms = Terms(lease: briefLease, deadline: now + plan.pace.timeout(.seconds(15)), kind: .late)
+        abandon(on: terms)
+        for race in 0..<TakeoverRace.locks where plan.isFromFile {
+            terms.kind = .raced(race)
+            abandon(for: rivals[race % rivals.count], on: terms)
+        }
+    }
+
+    private func wait(at now: UInt64, until isOver: @escaping (UInt64) -> Bool, then done: @escaping (UInt64) -> Void) {
         guard !isClosed else { return }
-        guard takings + (busyHolders?.count ?? 0) > 0 else { return done() }
-        requests.setAlarm(now + Self.lookNanoseconds) { self.awaitTakings(at: $0, then: done) }
+        guard !isOver(now) else { return done(now) }
+        requests.setAlarm(now + Self.lookNanoseconds) { self.wait(at: $0, until: isOver, then: done) }
     }
 
     private func abandon(on terms: Terms, throughNextNode: Bool = false) {
-        for rival in rivals {
-            takings += 1
-            take(for: rival, as: Self.firstHolder + holders, by: rival + (throughNextNode ? 1 : 0), terms)
-            holders += 1
-        }
+        for rival in rivals { abandon(for: rival, on: terms, throughNextNode: throughNextNode) }
+    }
+
+    private func abandon(for rival: Int, on terms: Terms, throughNextNode: Bool = false) {
+        takings += 1
+        holders += 1
+        take(for: rival, as: Self.firstHolder + holders - 1, by: rival + (throughNextNode ? 1 : 0), terms)
     }
 
     private func take(for rival: Int, as user: Int, by client: Int, _ terms: Terms) {
@@ -192,7 +223,7 @@ final class AbandonedLocks {
             leastLease = min(leastLease, terms.lease)
             let end = now + terms.lease
             locks.append(
-                Lock(number: number, leaseEnd: end, release: release, isFromBeforeTest: terms.isEarly, rival: rival))
+                Lock(number: number, leaseEnd: end, release: release, kind: terms.kind, rival: rival))
         }
     }
 
@@ -205,10 +236,17 @@ final class AbandonedLocks {
     func visits(at now: UInt64) -> Visits {
         let due = max(now, locks.map(\.leaseEnd).max() ?? now)
         let patience = Visits.Patience(nanoseconds: due - now + plan.patienceWithAbandonedLocks, fewestAttempts: 2)
-        return Visits(count: locks.count, patience, setAlarm: requests.setAlarm) { [self] number, user, _, then in
-            let place = locks.count - 1 - number
-            requests.setAlarm(locks[place].isFromBeforeTest ? max(now, locks[place].leaseEnd) : now) { _ in
-                self.ask(for: place, as: user, then: then)
+        let order = locks.indices.reversed().sorted { locks[$0].kind < locks[$1].kind }
+        return Visits(count: locks.count, patience, setAlarm: requests.setAlarm) { [self] number, user, turn, then in
+            let place = order[number]
+            let lock = locks[place]
+            let start = lock.kind == .late ? now : max(now, lock.leaseEnd)
+            guard case .raced(let race) = lock.kind, turn == user else {
+                return requests.setAlarm(start) { _ in self.ask(for: place, as: user, then: then) }
+            }
+            TakeoverRace(requests: requests, number: race).run(for: lock.number, after: start) { [self] in
+                locks[place].isFreed = $0
+                then($0, $1)
             }
         }
     }
@@ -255,7 +293,7 @@ final class AbandonedLocks {
     /// Releases the locks that no rival has got, since the servers might keep them for ever.
     func close(then done: @escaping () -> Void) {
         isClosed = true
-        busyHolders?.stop()
+        busyHolders.stop()
         let held = locks.filter { !$0.isFreed }
         var left = held.count
         guard left > 0 else { return done() }

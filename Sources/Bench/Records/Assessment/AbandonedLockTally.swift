@@ -3,24 +3,31 @@ import ProtocolKit
 /// What became of the locks that their holders never released.
 package struct AbandonedLockTally: Sendable, Codable, Equatable {
     /// How many were granted during the load, and after it.
-    package let early: Int
-    package let late: Int
+    package var early = 0
+    package var late = 0
+    /// How many were the last ones of busy holders, whose requests a crash may have cut short.
+    package var halfDone = 0
     /// How many of all have gone to another user.
-    package let freed: Int
-    /// How many of the others were last refused to a client that got a free lock.
-    package let refused: Int
+    package var freed = 0
+    /// How many of the others were last refused to a client that got a free lock, in all and among the half-done ones.
+    package var refused = 0
+    package var refusedHalfDone = 0
     /// How many of the freed ones a second rival has got, who asked while the first held them.
-    package let contested: Int
+    package var contested = 0
 
-    package init(early: Int, late: Int, freed: Int, refused: Int, contested: Int) {
-        self.early = early
-        self.late = late
-        self.freed = freed
-        self.refused = refused
-        self.contested = contested
-    }
+    package var hasHeldLock: Bool { freed < early + late + halfDone }
+}
 
-    package var hasHeldLock: Bool { freed < early + late }
+extension AbandonedLockTally {
+    package static let empty = AbandonedLockTally()
+}
+
+/// What a user beside the load does, if its requests need processes of their own.
+package enum LeaseTester: Equatable {
+    case abandoning
+    /// Each has the position among its kind.
+    case racing(Int)
+    case busy(Int)
 }
 
 extension PlannedTrial {
@@ -33,23 +40,26 @@ extension PlannedTrial {
     /// Whether holders leave some locks to their leases, if the service's locks end with those.
     package var abandonsLocks: Bool {
         guard !isQuietRepeat else { return hasBusyHolders }
-        return (stakesLocks || (isUsersOwn && pausesHolder)) && workload.keyPrefix != nil
+        return (stakesLocks || (isUsersOwn && faults.contains(where: \.awaitsHolder))) && workload.keyPrefix != nil
     }
 
-    /// Whether it repeats another trial's faults under requests that are left half done.
-    package var hasBusyHolders: Bool { pauseOfBusyHolders != nil }
-
-    /// Such holders have the highest numbers among the further users of a client.
+    /// Each ``LeaseTester`` has a range of numbers among the further users of a client.
+    package static let firstRacingUser = 448
     package static let firstAbandoningUser = 512
+    package static let firstBusyUser = 65_536
 
     /// The owner's number of one of a client's further users. The users of the load and of scripts have the lower ones.
     package func owner(ofFurtherUser user: Int, client: Int) -> Int { (inFlight + 1 + user) * clients + client }
 
-    package func abandonsLocks(owner: Int) -> Bool {
-        owner >= self.owner(ofFurtherUser: Self.firstAbandoningUser, client: 0)
+    /// Nil for all other users.
+    package func leaseTester(owner: Int) -> LeaseTester? {
+        switch owner / clients - inFlight - 1 {
+        case ..<Self.firstRacingUser: nil
+        case let user where user < Self.firstAbandoningUser: .racing(user - Self.firstRacingUser)
+        case ..<Self.firstBusyUser: .abandoning
+        case let user: .busy(user - Self.firstBusyUser)
+        }
     }
-
-    package func isBusyHolder(owner: Int) -> Bool { hasBusyHolders && abandonsLocks(owner: owner) }
 
     /// The trial waits for its end, so it is short unless it has to outlast a restart.
     package var leaseOfAbandonedLocks: UInt64 {

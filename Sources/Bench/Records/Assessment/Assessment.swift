@@ -154,9 +154,9 @@ package enum Assessment {
             guard mostNodesWithoutPower(under: faults) < record.plan.nodes else {
                 let isTorn = faults.contains { $0.powerLoss == .torn }
                 return isTorn
-                    ? nil : "each sync reached the disk whole; 'power-off all torn for 1s' tears writes"
+                    ? nil : "each sync reached the disk whole; '1s power-off all torn for 1s' tears writes"
             }
-            return "the nodes that kept power can make up for missing syncs; 'power-off all' tests those"
+            return "the nodes that kept power can make up for missing syncs; '1s power-off all for 1s' tests those"
         }
         let killed = faults.compactMap(\.killedNode).filter { !faults.contains(.wipe($0)) }
         guard killed.contains(where: { faults.contains(.restart($0)) }) else { return nil }

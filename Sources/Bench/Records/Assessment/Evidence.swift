@@ -63,10 +63,13 @@ struct Evidence {
         guard let tally = load.abandonedLocks, tally.hasHeldLock else { return nil }
         guard tally.refused > 0 else { return "not even free locks were granted when the end of leases was tested" }
         let time = DurationText.write(record.plan.patienceWithAbandonedLocks)
-        guard !record.plan.hasBusyHolders else {
-            return "a lock whose request a fault had cut short was still held \(time) after its lease"
-        }
-        let finding = "after the faults, a lock that its holder never released was still held \(time) after its lease"
+        let cause =
+            record.plan.hasBusyHolders
+            ? "a fault cut a request for a lock short" : "a client was killed within a request for a lock"
+        let finding =
+            tally.refusedHalfDone == tally.refused
+            ? "\(cause), and that lock was still held \(time) after its lease"
+            : "after the faults, a lock that its holder never released was still held \(time) after its lease"
         if load.hasRunningHolders {
             return finding + "; a library may have renewed it, since further adapters for such holders didn't start"
         }
@@ -77,7 +80,8 @@ struct Evidence {
 
     private func untestedLeases(_ load: LoadObservation) -> String? {
         guard let tally = load.abandonedLocks else { return nil }
-        guard tally.early > 0 else { return "no lock was granted before the faults to test that its lease ends" }
+        let early = record.plan.hasBusyHolders ? tally.halfDone : tally.early
+        guard early > 0 else { return "no lock was granted before the faults to test that its lease ends" }
         guard !record.plan.hasBusyHolders else { return nil }
         guard tally.late > 0 else { return "no lock was granted after the faults to test that its lease ends" }
         return tally.contested > 0 ? nil : "no lock that was taken over after its lease was ever granted again"
@@ -199,6 +203,10 @@ struct Evidence {
 
     private var adviceOnLastFault: String {
         let advice = "; add 'for 1s' to that fault, so that "
+        if record.plan.faults.last?.awaitsHolder == true {
+            return
+                "; that holder's lock may have outlasted its lease of \(DurationText.write(record.plan.workload.leaseNanoseconds))"
+        }
         if record.plan.faults.last?.cutsPower == true { return advice + "power returns" }
         return block.load?.deadNodes == record.plan.nodes ? advice + "the nodes restart" : ""
     }

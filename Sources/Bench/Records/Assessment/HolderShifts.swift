@@ -7,21 +7,19 @@ package struct HolderShifts: Equatable {
     package static let mostAdapters = 12
     /// Each group reaches so many nodes, since some may be down.
     private static let mostNodes = 3
-    /// An adapter may serve one request at a time, and a fault should meet several.
-    private static let ofBusyHolders = 6
+    /// The adapters besides those groups. One may serve a request at a time, and a crash or a race needs several.
+    package static let spares = 6
 
     /// The number of adapters in each group.
     package let width: Int
     /// The positions of the faults at which the next group takes over.
     package let changes: Set<Int>
+    /// Whether they are killed in the end, as the faults do with holders. A lock may end only with its connection.
+    package let areKilled: Bool
 
     package init(_ plan: PlannedTrial) {
-        guard !plan.hasBusyHolders else {
-            width = Self.ofBusyHolders
-            changes = []
-            return
-        }
-        width = max(1, min(plan.nodes, Self.mostNodes))
+        width = plan.hasBusyHolders ? 0 : max(1, min(plan.nodes, Self.mostNodes))
+        areKilled = !plan.stakesLocks && !plan.pausesHolder
         let faults = plan.faults
         let crashes = faults.indices.filter { faults[$0].command != nil || faults[$0].form?.killedNode != nil }
         // A node that rejoins may lose the leases that it has missed.
@@ -31,10 +29,11 @@ package struct HolderShifts: Equatable {
         }
         let byNeed = crashes.prefix(1) + crashes.suffix(1) + crashes + others
         let moments = byNeed.map { Self.first(strikingWith: $0, in: faults) }.uniqued()
-        changes = Set(moments.prefix(Self.mostAdapters / width - 1))
+        changes = Set(moments.prefix(width == 0 ? 0 : Self.mostAdapters / width - 1))
     }
 
     package var adapters: Int { width * (changes.count + 1) }
+    package var allAdapters: Int { adapters + Self.spares }
 
     private static func first(strikingWith place: Int, in faults: [TimedFault]) -> Int {
         let time = faults[place].afterNanoseconds

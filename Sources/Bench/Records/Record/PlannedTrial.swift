@@ -130,8 +130,8 @@ public struct PlannedTrial: Sendable, Hashable, Codable {
     package var drillEvidence: DrillEvidence?
     /// Whether it repeats another trial's faults while the load holds no lock. Such a plan isn't stored.
     package var isQuietRepeat = false
-    /// In such a repeat, the nanoseconds between the holds of further users that go on; nil if there are none.
-    package var pauseOfBusyHolders: UInt64?
+    /// Whether further users keep taking locks in such a repeat.
+    package var hasBusyHolders = false
     /// True for a trial in virtual time; nil on sockets.
     package var isSimulated: Bool?
     /// The parts of the trial's surroundings; each is nil if it adds nothing.

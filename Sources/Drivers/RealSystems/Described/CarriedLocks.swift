@@ -43,8 +43,8 @@ final class CarriedLocks {
             acquisitions += 1
             var request = Request(.acquire, Bytes("lock\(lock)"))
             (request.owner, request.leaseMilliseconds) = (Bytes("u\(user)-\(acquisitions)"), Int(lease))
-            if servers.request.plan.abandonsLocks(owner: Int(user)) {
-                request.holder = servers.adapters.value?.place(ofHolder: carrier.seat.number)
+            if let tester = servers.request.plan.leaseTester(owner: Int(user)) {
+                request.holder = servers.adapters.value?.holders?.place(of: tester, client: carrier.seat.number)
             }
             // A library may renew such a lock for ever.
             call.onLateEffect = { [hub = call.hub, weak self, request] token, node in
@@ -116,10 +116,14 @@ final class CarriedLocks {
     }
 
     private func mend(with release: Request, for user: UInt32, _ hub: ClientHub, isHeld: Bool) {
-        guard held[user] != nil, servers.request.plan.isBusyHolder(owner: Int(user)) else {
+        guard held[user] != nil, case .busy? = servers.request.plan.leaseTester(owner: Int(user)) else {
             return abandon(release, hub, isHeld: isHeld)
         }
-        withheld[user, default: []].append(release)
+        // Its own adapter may be killed by then.
+        var later = release
+        later.holder = nil
+        later.adapter = nil
+        withheld[user, default: []].append(later)
     }
 
     /// Frees a lock that may be held without its user knowing, so that the others needn't wait for the lease.

@@ -33,7 +33,8 @@ struct DescribedProgram: Deployable {
     var adapters: Int {
         let plan = request.plan
         return system.hasAdapters
-            ? plan.nodes + system.clientsWithAdapters(in: plan) + (system.shiftsOfHolders(in: plan)?.adapters ?? 0) : 0
+            ? plan.nodes + system.clientsWithAdapters(in: plan) + (system.shiftsOfHolders(in: plan)?.allAdapters ?? 0)
+            : 0
     }
     var steps: StartSteps { system.file.steps }
     var portsOnHosts: [UInt16]? { system.file.portsOnHosts }

@@ -36,7 +36,7 @@ extension DescribedServers {
             hosts: layout?.hostNetwork,
             filter: filterOfAdapters.value, request, isOneSocket: isOneSocket)
         adapters.set(started)
-        let patience = Patience(nanoseconds: system.file.startNanoseconds) { [request] in request.isCancelled }
+        let patience = patienceWithStart
         while let silent = started.firstSilent {
             try check()
             guard !patience.isOver else {
@@ -50,11 +50,17 @@ extension DescribedServers {
             }
             Pause.milliseconds(10)
         }
-        started.startHolders(
-            within: Patience(nanoseconds: system.file.startNanoseconds) { [request] in request.isCancelled })
+        started.holders?.start(within: patienceWithStart)
     }
 
-    func setHolders(_ state: HolderState) -> Bool { adapters.value?.setHolders(state) ?? true }
+    private var patienceWithStart: Patience {
+        Patience(nanoseconds: system.file.startNanoseconds) { [request] in request.isCancelled }
+    }
+
+    var setHolders: ((HolderState) -> Bool)? {
+        guard system.shiftsOfHolders(in: request.plan) != nil else { return nil }
+        return { [self] in adapters.value?.holders?.set($0, within: patienceWithStart) ?? false }
+    }
 
     /// Lets the adapters of all clients run again, for the requests after the load.
     func reviveAdapters() {
@@ -67,7 +73,7 @@ extension DescribedServers {
         } catch {
             adapters.network.expel(0, because: "or another couldn't be restarted: \(error)")
         }
-        let patience = Patience(nanoseconds: system.file.startNanoseconds) { [request] in request.isCancelled }
+        let patience = patienceWithStart
         while adapters.firstSilent != nil, adapters.trouble == nil, !patience.isOver { Pause.milliseconds(10) }
     }
 }

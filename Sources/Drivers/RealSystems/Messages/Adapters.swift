@@ -9,16 +9,14 @@ import Records
 ///
 /// If faults strike clients, each client has a further one for its own node. So a fault also stops what the library does
 /// in the background, such as renewing a lease, and a partition can cut the library off from all nodes.
-/// The holders of abandoned locks have further ones for the same reason. Their end is no trouble.
 final class Adapters: @unchecked Sendable {  // only the trial's thread uses the processes
     static let mostOfClients = 64
 
     let network: MessageNetwork
     private let nodes: Int
-    /// The places of those holders' adapters, which come last, and the ones among them that take new locks.
-    private let holders: Range<Int>
-    private let widthOfShift: Int
-    private let activeHolders = Guarded(0..<0)
+    /// They have the last places.
+    private(set) var holders: HolderAdapters?
+    private let required: Range<Int>
     /// Nil for one that a fault has killed.
     private var groups: [ProcessGroup?] = []
     private let outputs: [String]
@@ -37,12 +35,12 @@ final class Adapters: @unchecked Sendable {  // only the trial's thread uses the
         let logs = hosts?.folder ?? request.folder
         try AtomicFile.makeFolder(logs)
         nodes = environments.count
-        let count = nodes + clients + (shifts?.adapters ?? 0)
-        holders = nodes + clients..<count
-        widthOfShift = shifts?.width ?? 0
+        required = 0..<nodes + clients
+        let count = required.count + (shifts?.allAdapters ?? 0)
         outputs = (0..<count).map { ServerProgram.expanded("\(logs)/adapter\($0).log") }
         bound = OutputBound(outputs)
-        network = try MessageNetwork(nodes: count, seed: request.plan.seed, isTraced: false, optional: holders)
+        network = try MessageNetwork(
+            nodes: count, seed: request.plan.seed, isTraced: false, optional: required.count..<count)
         start = { [network, outputs] place in
             var environment = environments[place % environments.count]
             environment[Self.marker] = "\(place)"
@@ -56,15 +54,15 @@ final class Adapters: @unchecked Sendable {  // only the trial's thread uses the
                 return try filter?.start(Links.adapter(at: place), start) ?? start()
             }
         }
-        for place in 0..<count { groups.append(holders.contains(place) ? nil : try start(place)) }
+        holders = shifts.map { HolderAdapters($0, firstPlace: required.count, on: network, start: start) }
+        for place in required { groups.append(try start(place)) }
     }
 
     deinit {
         for group in groups { group?.end(withinNanoseconds: 0) }
+        holders?.end()
         network.stop()
     }
-
-    private var required: Range<Int> { 0..<holders.lowerBound }
 
     /// The first adapter that hasn't answered `init`.
     var firstSilent: Int? { required.first { !network.isReady($0) } }
@@ -83,38 +81,6 @@ final class Adapters: @unchecked Sendable {  // only the trial's thread uses the
         }
     }
 
-    /// An adapter may not be able to run twice for one node. The others then hold the abandoned locks.
-    func startHolders(within patience: Patience) {
-        for place in holders { groups[place] = try? start(place) }
-        let isStarting = { [self] (place: Int) in
-            groups[place].map { $0.status == nil } == true && !network.isReady(place) && !network.isExpelled(place)
-        }
-        while holders.contains(where: isStarting), !patience.isOver { Pause.milliseconds(10) }
-        if holders.allSatisfy(network.isReady) { return activeHolders.set(holders.prefix(widthOfShift)) }
-        for place in holders { groups[place] = nil }
-    }
-
-    /// The place of the adapter through which a client takes a lock to abandon it; nil if there is none for that.
-    func place(ofHolder client: Int) -> Int? {
-        let places = activeHolders.value
-        return places.isEmpty ? nil : places.lowerBound + client % places.count
-    }
-
-    /// Returns false if the holders' adapters have failed to start.
-    func setHolders(_ state: HolderState) -> Bool {
-        let active = activeHolders.value
-        guard !active.isEmpty else { return holders.isEmpty }
-        if state == .relieved {
-            let next = holders[active.upperBound...].prefix(widthOfShift)
-            guard !next.isEmpty else { return true }
-            activeHolders.set(next)
-        }
-        for place in state == .relieved ? active : holders {
-            groups[place]?.send(state == .resumed ? SIGCONT : SIGSTOP)
-        }
-        return true
-    }
-
     /// The variable with an adapter's place.
     static let marker = "COORDBENCH_ADAPTER"
 
@@ -125,7 +91,7 @@ final class Adapters: @unchecked Sendable {  // only the trial's thread uses the
         return own.flatMap { Int(String(decoding: $0.dropFirst(marker.count + 1), as: UTF8.self)) }
     }
 
-    var hasEnded: Bool { groups[required].contains { $0?.status != nil } }
+    var hasEnded: Bool { groups.contains { $0?.status != nil } }
 
     /// Says that an adapter has ended or broken the protocol; nil if none has.
     var trouble: String? {

@@ -22,6 +22,8 @@ struct AbandonedLockTests {
         case renewsOnRefusal
         /// The next holder gets the old lease's end, so that another can join it.
         case takesOverOldLease
+        /// All rivals that come at the same moment take an ended lease over.
+        case racyTakeover
         case endsNoLaterLease
         case oneNodeRestoresNoLeases
     }
@@ -36,6 +38,10 @@ struct AbandonedLockTests {
         var hasTwoHolders = false
         /// The next grant after this time gets no lease, and its request fails.
         var crash: UInt64?
+        /// Whether only a lock's first grant can be cut short like that.
+        var crashesInFirstGrant = false
+        private var granted: Set<UInt16> = []
+        private var takeovers: [UInt16: UInt64] = [:]
         private var leaseEnds: [UInt16: UInt64] = [:]
         private var alarms: [(due: UInt64, work: (UInt64) -> Void)] = []
         private var locks: UInt16 = 0
@@ -65,12 +71,14 @@ struct AbandonedLockTests {
         private func acquire(
             _ lock: UInt16, lease: UInt64, by client: Int, _ then: @escaping (StakedLock.Release?, UInt64) -> Void
         ) {
-            let isBusy = holds[lock].map { now < end(of: $0, for: client) } ?? false
+            let isBusy = holds[lock].map { now < end(of: $0, for: client) && takeovers[lock] != now } ?? false
+            if flaw == .racyTakeover, !isBusy, holds[lock] != nil { takeovers[lock] = now }
             let isDown = flaw == .deadNode && client % 3 == 1 && now > Self.restart
             if flaw == .refusesShortLeases, lease < .seconds(10) { return alarms.append((now, { then(nil, $0) })) }
             if isBusy, flaw == .renewsOnRefusal { holds[lock] = (now, lease) }
             guard !isBusy, !isDown else { return alarms.append((now + .milliseconds(500), { then(nil, $0) })) }
-            if let crash, now >= crash {
+            let isFirstGrant = granted.insert(lock).inserted
+            if let crash, now >= crash, isFirstGrant == crashesInFirstGrant {
                 self.crash = nil
                 holds[lock] = (now, .seconds(1_000))
                 return alarms.append((now, { then(nil, $0) }))
@@ -104,7 +112,8 @@ struct AbandonedLockTests {
     @Test("a lease that never ends shows, and no lock is left", arguments: Flaw.allCases)
     func endlessLease(flaw: Flaw) throws {
         let server = Server(flaw)
-        let plan = try plan("2s kill 0", "3s restart 0")
+        var plan = try plan("2s kill 0", "3s restart 0")
+        plan.systemFile = "mine.yaml"
         let locks = AbandonedLocks(plan, rivals: [0, 1, 2], requestsWithLease: server.requests)
         locks.leadUp(at: 0, windowStart: 0)
         server.run(until: Server.outage.lowerBound)
@@ -114,12 +123,13 @@ struct AbandonedLockTests {
         locks.endSeries()
         locks.abandonLast(at: server.now) { locks.visits(at: server.now).run(at: server.now) { areServed = $0 } }
         server.run(until: .seconds(170))
-        let endsLeases = [.none, .renewsLeases, .deadNode, .refusesShortLeases, .takesOverOldLease].contains(flaw)
+        let grantsTwice = [.takesOverOldLease, .racyTakeover].contains(flaw)
+        let endsLeases = grantsTwice || [.none, .renewsLeases, .deadNode, .refusesShortLeases].contains(flaw)
         #expect(areServed == endsLeases && locks.tally.hasHeldLock != endsLeases)
-        #expect(server.hasTwoHolders == (flaw == .takesOverOldLease))
-        #expect(locks.tally.early == 18 && locks.tally.late == 3)
+        #expect(server.hasTwoHolders == grantsTwice)
+        #expect(locks.tally.early == 18 && locks.tally.late == 3 + TakeoverRace.locks)
         // This server lets nobody wait, so only a second holder counts.
-        #expect((locks.tally.contested > 0) == server.hasTwoHolders)
+        #expect((locks.tally.contested > 0) == (flaw == .takesOverOldLease))
         #expect((locks.tally.refused == 0) == endsLeases)
         var isClosed = false
         locks.close { isClosed = true }
@@ -127,30 +137,31 @@ struct AbandonedLockTests {
         #expect(isClosed && server.holds.isEmpty)
     }
 
-    @Test("busy holders leave a lock whose request has failed to its lease", arguments: [false, true])
-    func halfDone(crashes: Bool) throws {
+    @Test("busy holders leave a lock whose request has failed to its lease", arguments: [false, true], [false, true])
+    func halfDone(crashes: Bool, inFirstGrant: Bool) throws {
         let server = Server(.none)
+        server.crashesInFirstGrant = inFirstGrant
         server.crash = crashes ? .milliseconds(50) : nil
         var plan = try plan("2s kill 0", "3s restart 0")
-        plan.pauseOfBusyHolders = 0
+        plan.hasBusyHolders = true
         let locks = AbandonedLocks(plan, rivals: [0], requestsWithLease: server.requests)
         locks.leadUp(at: 0, windowStart: 0)
         server.run(until: .milliseconds(200))
         locks.abandonLast(at: server.now) { locks.visits(at: server.now).run(at: server.now) { _ in } }
         server.run(until: .seconds(170))
-        #expect(locks.tally.freed == min(plan.clients, BusyHolders.most))
+        #expect(locks.tally.freed == BusyHolders.most)
         #expect(locks.tally.hasHeldLock == crashes && !server.hasTwoHolders)
-        locks.close {}
-        server.run(until: .seconds(171))
-        #expect(server.holds.isEmpty)
+        #expect(locks.tally.refusedHalfDone == (crashes ? 1 : 0))
     }
 
-    @Test("only the holders count as abandoning their locks")
+    @Test("an owner's number tells which test it belongs to")
     func users() throws {
         let plan = try plan()
         let owner = { plan.owner(ofFurtherUser: $0, client: plan.clients - 1) }
-        #expect(!plan.abandonsLocks(owner: owner(AbandonedLocks.secondRivals.upperBound - 1)))
-        #expect(plan.abandonsLocks(owner: owner(PlannedTrial.firstAbandoningUser)))
+        #expect(plan.leaseTester(owner: owner(AbandonedLocks.secondRivals.upperBound - 1)) == nil)
+        #expect(plan.leaseTester(owner: owner(PlannedTrial.firstRacingUser + 47)) == .racing(47))
+        #expect(plan.leaseTester(owner: owner(PlannedTrial.firstAbandoningUser)) == .abandoning)
+        #expect(plan.leaseTester(owner: owner(PlannedTrial.firstBusyUser)) == .busy(0))
     }
 
     @Test("a command that strikes late meets a running lease, and the locks are bounded")

@@ -29,7 +29,7 @@ struct AssessmentTests {
         { $0.load?.divergence = "the nodes disagreed" },
         { $0.load?.lacksRewrites = true },
         { $0.load?.lacksLaterService = true },
-        { $0.load?.abandonedLocks = AbandonedLockTally(early: 4, late: 1, freed: 5, refused: 0, contested: 0) },
+        { $0.load?.abandonedLocks = AbandonedLockTally(early: 4, late: 1, freed: 5) },
         { $0.furtherLosses = [[FaultRecord(fault: "power-off 0", afterNanoseconds: 0, failure: "node 0 was down")]] },
         { $0.quietRepeat = QuietObservation(gap: "the load didn't begin") },
         { $0.load?.earlyEnd = "the simulation reached its limit" },
@@ -315,6 +315,6 @@ struct AssessmentTests {
             seen.faults[place].reachedAfterNanoseconds = .seconds(1)
         }
         #expect(seen.assessed.verdict.isCorrect)
-        #expect(seen.assessed.warnings.contains { $0.contains("'power-off all'") } == (groups[0].count == 1))
+        #expect(seen.assessed.warnings.contains { $0.contains("'1s power-off all for 1s'") } == (groups[0].count == 1))
     }
 }

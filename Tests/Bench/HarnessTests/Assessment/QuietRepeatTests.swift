@@ -36,11 +36,44 @@ struct QuietRepeatTests {
     @Test("a lock with leases gets some under busy holders, fenced or not")
     func busyHolders() throws {
         var seen = try fencedLock()
-        seen.load?.abandonedLocks = AbandonedLockTally(early: 4, late: 1, freed: 5, refused: 0, contested: 5)
+        seen.load?.abandonedLocks = AbandonedLockTally(early: 4, late: 1, freed: 5, contested: 5)
         let kinds = { QuietRepeat.all(after: seen, isSearch: false).map(\.plan.hasBusyHolders) }
-        #expect(kinds() == [false, false, true, true, true, true])
+        #expect(kinds() == [false, false, true, true, true])
         seen.history?.verdicts.removeLast()
-        #expect(kinds() == [true, true, true, true])
+        #expect(kinds() == [true, true, true])
+    }
+
+    @Test(
+        "only a crash of the same nodes comes in a quick series",
+        arguments: [
+            ("1s kill 0; 2s restart 0", [2, 16, 32]), ("1s kill leader; 2s restart former-leader", [2, 2, 2, 2]),
+            ("1s kill 0; 2s kill 1; 3s restart 0; 3s restart 1", [4, 4, 4, 4]),
+            ("1s pause 0; 2s resume 0", [2, 2, 2, 2]),
+        ])
+    func series(planned: String, counts: [Int]) throws {
+        var seen = try fencedLock()
+        seen.history?.verdicts.removeLast()
+        seen.load?.abandonedLocks = AbandonedLockTally(early: 4, late: 1, freed: 5, contested: 5)
+        seen.measured.plan.faults = try faults(planned)
+        #expect(QuietRepeat.ofLeases(after: seen, isSearch: false).map(\.plan.faults.count) == counts)
+    }
+
+    @Test(
+        "a drill gets busy holders only if it may be repeated and has no pauses, and otherwise says so",
+        arguments: [false, true], [UInt64(0), 1_000_000])
+    func busyDrill(isAllowed: Bool, think: UInt64) throws {
+        var seen = try fencedLock()
+        seen.history?.verdicts.removeLast()
+        seen.load?.abandonedLocks = AbandonedLockTally(early: 4, late: 1, freed: 5, contested: 5)
+        seen.measured.plan.subject = .external
+        seen.measured.plan.faults = try faults("1s run: restart")
+        seen.measured.plan.drillEvidence = .exitCode
+        seen.measured.plan.drillCheck = isAllowed ? "true" : nil
+        seen.measured.plan.arrival = .closed(thinkNanoseconds: think)
+        seen.faults = [FaultRecord(fault: "run: restart", afterNanoseconds: .seconds(1))]
+        let isRepeated = isAllowed && think == 0
+        #expect(QuietRepeat.all(after: seen, isSearch: false).count == (isRepeated ? 1 : 0))
+        #expect((QuietRepeat.untested(in: seen) == nil) == isRepeated)
     }
 
     @Test("only a user's fenced lock that would pass gets them")

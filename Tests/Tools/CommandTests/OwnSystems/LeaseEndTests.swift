@@ -85,6 +85,29 @@ struct LeaseEndTests {
         #expect(record.verdict.isCorrect, "\(text)")
     }
 
+    @Test(
+        "a library that sets the lease in a second step gets no pass", .enabled(if: Tier.isAll),
+        arguments: ["1s kill holder", "1s partition c0|rest for 500ms"])
+    func secondStep(fault: String) async throws {
+        let (record, text) = try await run(way: "steps", client: Self.renewing, nodes: 1, flags: "--fault '\(fault)'")
+        #expect(record.verdict.reason?.contains("killed within a request") == true, "\(text)")
+    }
+
+    @Test("rivals that take an ended lease over together are a violation", .enabled(if: Tier.isAll))
+    func racyTakeover() async throws {
+        let (record, text) = try await run(
+            way: "racy", client: Self.requests(lease: "$LEASE_MS"), nodes: 1, flags: "--fault '1s kill holder'")
+        #expect(record.verdict.isViolated && text.contains("are further ones"), "\(text)")
+    }
+
+    @Test("the requests of a killed holder's further users end too", .enabled(if: Tier.isAll))
+    func killedUsers() async throws {
+        let (record, text) = try await run(
+            way: "slow", client: Self.requests(lease: "$LEASE_MS"), nodes: 1,
+            flags: "--clients 2 --lease 3s --timeout 10s --duration 12s --fault 'every 1s kill holder for 100ms'")
+        #expect(record.verdict.isCorrect, "\(text)")
+    }
+
     @Test("a crash between a lock and its lease gets no pass", .enabled(if: Tier.isAll))
     func halfDone() async throws {
         let (record, text) = try await run(

@@ -1,6 +1,6 @@
 """Passes a lock's requests on to a node of `shared_log.py`. A thread renews all its leases.
 
-If $WAY is `late`, the first request waits for 1.5 s.
+If $WAY is `late`, the first request waits for 1.5 s. If it is `steps`, a lock gets its lease from a second request.
 """
 
 import http.client
@@ -22,7 +22,14 @@ def renew():
 
 
 def ask(request):
-    lease = heartbeat.name if request["type"] == "acquire" else "0"
+    if request["type"] == "release":
+        return put(request, "0")
+    if os.environ["WAY"] == "steps":
+        return put(request, "none") or put(request, f"+{request['lease_ms']}")
+    return put(request, heartbeat.name)
+
+
+def put(request, lease):
     node = http.client.HTTPConnection(os.environ["ADDRESS"])
     try:
         node.request("PUT", "/locks/" + request["lock"], f"{request['owner']} {lease}".encode())

@@ -17,9 +17,11 @@ $WAY says what a restarted node lacks of the rows that it had applied:
 - timeless: nothing, but no lease ends that it grants from then on.
 - relapse: nothing at first. Its second restart loses the end of each running lease, until that is renewed.
 - halved: nothing, but it writes a lock before the end of its lease.
+- racy: nothing, but it takes an ended lease over 5 ms after it has checked that.
 - slow: nothing, but each node takes 50 ms for a request.
 
 A lease is a number of milliseconds, `none`, or `heartbeat-ID` for 3 s from that file's latest change.
+`+` before a number gives the holder's lock that lease.
 """
 
 import fcntl
@@ -117,6 +119,8 @@ def take_or_release(key, owner, lease_ms):
     holder, end = data.get(key) or (None, 0)
     if lease_ms == "0":
         return ({key: None}, (200, "")) if holder == owner else ({}, (409, ""))
+    if lease_ms.startswith("+"):
+        return {key: (owner, time.time() + int(lease_ms) / 1000)} if holder == owner else {}, (200, "")
     if end in lost_leases and os.path.getmtime(end) < start:
         return {}, (409, "")
     if (os.path.getmtime(end) + 3 if isinstance(end, str) else end) > time.time():
@@ -141,11 +145,17 @@ def apply(key, body):
 
 
 def handle(key, body, _):
+    hold = data.get(key)
+    is_taken_over = way == "racy" and hold and hold[1] < time.time() and not body.endswith(" 0")
+    if is_taken_over:
+        time.sleep(0.005)
     with lock:
         if way == "slow":
             time.sleep(0.05)
         fcntl.flock(log, fcntl.LOCK_EX)
         follow()
+        if is_taken_over:
+            data[key] = None
         written, answer = apply(key, body)
         if way == "halved" and written.get(key):
             log.write(json.dumps([time.time(), key, (written[key][0], math.inf)]) + "\n")
