@@ -13,10 +13,13 @@ enum TokenCounter {
         guard holds.count(where: { isStaked($0.lock) }) >= leastStakedLocks else { return .correct }
         var coming = holds.sorted { $0.granted < $1.granted }[...]
         var staked: Set<UInt32> = []
+        // Concurrent grants may have equal tokens, which no shared counter gives.
+        var tokens: Set<UInt64> = []
         var highest: LockHoldRecord?
         for hold in holds.sorted(by: { $0.requested < $1.requested }) {
             while let earlier = coming.first, earlier.granted < hold.requested {
                 coming.removeFirst()
+                guard tokens.insert(earlier.token).inserted else { return .correct }
                 if isStaked(earlier.lock) { staked.insert(earlier.lock) }
                 if earlier.token >= highest?.token ?? 0 { highest = earlier }
             }

@@ -37,6 +37,16 @@ struct LockJudgeTests {
         #expect(TokenCounter.verdict(of: holds) { $0 > 0 }.isUnknown == isInDoubt)
     }
 
+    @Test("first grants that come together with equal tokens show a counter for each lock")
+    func concurrentFirstGrants() {
+        let holds = [0, 0, 0, 10].enumerated().map { (place, time: UInt64) in
+            LockHoldRecord(
+                requested: time, granted: time + 1, released: time + 2, token: 1, arrival: 0, lock: UInt32(place),
+                user: 0, client: 0, isShared: false)
+        }
+        #expect(TokenCounter.verdict(of: holds) { _ in true }.isCorrect)
+    }
+
     /// A fault in a history, in a later piece than the records that it contradicts.
     enum Fault: CaseIterable { case none, token, arrival, overlap, staleWrite }
 
