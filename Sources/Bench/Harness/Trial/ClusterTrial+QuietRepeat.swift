@@ -18,6 +18,7 @@ extension ClusterTrial {
         let interruption = environment.interruption
         var sickness = check?.lastingFailure()
         var notice: String?
+        var withBusyHolders = 0
         var startOfKind = MonotonicClock.now()
         for quiet in repeats {
             if let sickness {
@@ -31,7 +32,10 @@ extension ClusterTrial {
                 if !environment.isSearch { interruption.report(quiet.notice) }
             }
             let elapsed = MonotonicClock.now() - startOfKind
-            if quiet.plan.hasBusyHolders, elapsed > QuietRepeat.withBusyHolders.nanoseconds { break }
+            if quiet.plan.hasBusyHolders {
+                guard QuietRepeat.hasTimeForBusyHolders(after: withBusyHolders, nanoseconds: elapsed) else { break }
+                withBusyHolders += 1
+            }
             seen = run(quiet, of: system, after: seen, environment)
             if !interruption.isRequested { sickness = check?.lastingFailure() }
             guard Assessment.record(of: seen).verdict.isCorrect else { break }

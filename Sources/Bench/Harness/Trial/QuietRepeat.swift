@@ -4,10 +4,7 @@ import Records
 /// A trial's faults once more, while the load holds no lock.
 ///
 /// A server may rebuild its fencing counter from the locks that are held. In the window, the load or a staked lock
-/// holds the highest token, and hides that. The load also releases each lock in doubt, which hides one that was left
-/// without a lease. So other repeats have ``BusyHolders``.
-///
-/// Fresh nodes let even a kill without a restart be repeated.
+/// holds the highest token, and hides that. Fresh nodes let even a kill without a restart be repeated.
 /// A drill has only the user's servers, so it is repeated only if the user allows that.
 struct QuietRepeat {
     /// When the users wait.
@@ -23,13 +20,10 @@ struct QuietRepeat {
     private static let leastLocks = 16
     private static let longestThinkNanoseconds = UInt64.seconds(20)
 
-    /// A fault meets a request at the wrong moment only by chance. No further such repeat begins after that time.
-    static let withBusyHolders = (most: 4, crashes: [8, 16], nanoseconds: UInt64.seconds(12))
-
-    private(set) var plan: PlannedTrial
+    var plan: PlannedTrial
     let span: Span
 
-    private init(of trial: PlannedTrial, _ span: Span) {
+    init(of trial: PlannedTrial, _ span: Span) {
         // One restart may drop what the next one needs.
         let faults = Self.withoutRepetitions(trial.faults, beyond: span == .throughout ? 2 : 1)
         plan = Self.withLightLoad(trial, faults: Self.cued(faults))
@@ -46,50 +40,6 @@ struct QuietRepeat {
         }
         let repeats = ofCounter(after: seen, isSearch: isSearch) + ofLeases(after: seen, isSearch: isSearch)
         return !repeats.isEmpty && Assessment.record(of: seen).verdict.isCorrect ? repeats : []
-    }
-
-    static func ofLeases(after seen: Observations, isSearch: Bool) -> [QuietRepeat] {
-        let trial = seen.measured.plan
-        guard seen.load?.abandonedLocks != nil, !isSearch || trial.seed % 4 == 2, allowsBusyHolders(trial) else {
-            return []
-        }
-        var busy = QuietRepeat(of: trial, .eachFault)
-        busy.plan.hasBusyHolders = true
-        guard !isSearch, !trial.isDrill else { return [busy] }
-        let series = withBusyHolders.crashes.compactMap(busy.crashing)
-        return [busy] + (series.isEmpty ? Array(repeating: busy, count: withBusyHolders.most - 1) : series)
-    }
-
-    /// The same crash several times in quick succession. Nil unless the faults only kill the same nodes together and
-    /// restart them, since a system may not tolerate other overlaps.
-    private func crashing(times: Int) -> QuietRepeat? {
-        let kills = plan.faults.prefix { if case .kill? = $0.form { true } else { false } }
-        let restarts = plan.faults.dropFirst(kills.count)
-        guard !kills.isEmpty, restarts.count == kills.count, restarts.allSatisfy(\.restartsNode),
-            kills.dropFirst().allSatisfy({ $0.cue == .atOnce }),
-            plan.faults.allSatisfy({ FaultResolver.roles(in: $0.text).isEmpty && $0.cue?.leaderLetter == nil })
-        else { return nil }
-        var cycle = plan.faults
-        for place in cycle.indices { cycle[place].cue = .atOnce }
-        // The other nodes serve before these are back.
-        cycle[0].cue = FaultCue(kills.count == plan.nodes ? .served : .up, plus: .milliseconds(150))
-        cycle[kills.count].cue = FaultCue(plus: .milliseconds(10))
-        var series = self
-        series.plan.faults = Self.cued(Array(repeatElement(cycle, count: times).joined()))
-        return series
-    }
-
-    /// Busy holders never pause, so running servers get them only if the user's load doesn't either.
-    private static func allowsBusyHolders(_ trial: PlannedTrial) -> Bool {
-        !trial.isDrill || (!trial.lacksQuietDrill && trial.arrival == .closed(thinkNanoseconds: 0))
-    }
-
-    /// What a pass of a drill leaves out for want of a repeat; nil if it leaves out nothing.
-    static func untested(in seen: Observations) -> String? {
-        let trial = seen.measured.plan
-        guard trial.isFromFile, seen.load?.abandonedLocks != nil, !allowsBusyHolders(trial) else { return nil }
-        guard trial.hasCommands, Assessment.record(of: seen).verdict.isCorrect else { return nil }
-        return "a server's crash within a request, because that test needs --repeat-drill, and no --rate or --think"
     }
 
     private static func ofCounter(after seen: Observations, isSearch: Bool) -> [QuietRepeat] {

@@ -46,7 +46,9 @@ struct QuietRepeatTests {
     @Test(
         "only a crash of the same nodes comes in a quick series",
         arguments: [
-            ("1s kill 0; 2s restart 0", [2, 16, 32]), ("1s kill leader; 2s restart former-leader", [2, 2, 2, 2]),
+            ("1s kill 0; 2s restart 0", [2, 16, 16]), ("1s kill 0; 9s restart 0", [2, 6, 6]),
+            ("1s partition c0|rest; 2s heal", []),
+            ("1s kill leader; 2s restart former-leader", [2, 2, 2, 2]),
             ("1s kill 0; 2s kill 1; 3s restart 0; 3s restart 1", [4, 4, 4, 4]),
             ("1s pause 0; 2s resume 0", [2, 2, 2, 2]),
         ])
@@ -55,7 +57,10 @@ struct QuietRepeatTests {
         seen.history?.verdicts.removeLast()
         seen.load?.abandonedLocks = AbandonedLockTally(early: 4, late: 1, freed: 5, contested: 5)
         seen.measured.plan.faults = try faults(planned)
-        #expect(QuietRepeat.ofLeases(after: seen, isSearch: false).map(\.plan.faults.count) == counts)
+        let repeats = QuietRepeat.ofLeases(after: seen, isSearch: false)
+        #expect(repeats.map(\.plan.faults.count) == counts)
+        // A node may refuse to start sooner.
+        #expect(repeats.last?.plan.faults.last?.cue == repeats.first?.plan.faults.last?.cue)
     }
 
     @Test(
