@@ -72,6 +72,8 @@ package final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind 
         case .stopBusyHolders: for session in sessions(first: true) { session.stopBusyHolders() }
         case .abandonLastLocks: for session in sessions(first: true) { session.abandonLastLocks() }
         case .testLeases: for session in sessions(first: true) { session.testLeases() }
+        case .succeedLateHolder: for session in sessions(first: true) { session.succeedLateHolder() }
+        case .releaseLate: for session in sessions(first: true) { session.releaseLate() }
         case .beginBlackout: for session in sessions { session.beginBlackout() }
         case .writeInBlackout(let role): for session in sessions(first: true) { session.writeInBlackout(role) }
         case .writeInRow(let time): for session in sessions(first: true) { session.writeInRow(for: time) }

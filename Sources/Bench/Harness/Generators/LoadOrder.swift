@@ -18,6 +18,8 @@ package enum LoadOrder: Sendable, Codable {
     case stopBusyHolders
     case abandonLastLocks
     case testLeases
+    case succeedLateHolder
+    case releaseLate
     /// The next six are for the time in which all nodes are about to lose power.
     case beginBlackout
     case writeInBlackout(BlackoutRole)

@@ -3,8 +3,8 @@ import ProtocolKit
 import Records
 
 extension ClusterTrial {
-    /// Each kill meets a request between two of its steps only by chance.
-    private static let killsOfBusyHolders = 3
+    /// How many processes are killed. Each kill meets a request between two of its steps only by chance.
+    private static let killsOfBusyHolders = 18
 
     /// Is called when a fault strikes. See ``HolderShifts``.
     func relieveHolders() {
@@ -27,24 +27,39 @@ extension ClusterTrial {
             untested = "the end of leases, because the nodes that were left served nothing"
             return
         }
-        if !plan.hasBusyHolders { killBusyHolders() }
+        if killsBusyHolders { killBusyHolders() }
         load.awaitTest(.abandonLastLocks, environment.interruption)
         if plan.hasBusyHolders { setHolders(.sparesKilled) }
         if !setHolders(.allStopped) { seen.load?.hasRunningHolders = true }
         load.awaitTest(.testLeases, environment.interruption)
-        if !environment.interruption.isRequested { seen.load?.abandonedLocks = load.status().abandonedLocks }
+        if plan.pausesHolder, deployment.abilities.setHolders != nil { releaseLate() }
+        guard !environment.interruption.isRequested else { return }
+        seen.load?.abandonedLocks = load.status().abandonedLocks
+        if killsBusyHolders, seen.load?.abandonedLocks?.halfDone == 0 {
+            untested = "a client's death within a request, because no further adapter got a lock"
+        }
+    }
+
+    /// The ``LateRelease`` of the window finds no successor if its library goes on renewing. These holders stand still.
+    private func releaseLate() {
+        load.awaitTest(.succeedLateHolder, environment.interruption)
+        setHolders(.resumed)
+        load.awaitTest(.releaseLate, environment.interruption)
+    }
+
+    /// In a search, only every fourth round does.
+    private var killsBusyHolders: Bool {
+        !plan.hasBusyHolders && deployment.abilities.setHolders != nil && (!environment.isSearch || plan.seed % 4 == 0)
     }
 
     /// Kills a library in the middle of its requests. New processes are left for the rivals that race.
     private func killBusyHolders() {
-        guard deployment.abilities.setHolders != nil, !environment.isSearch || plan.seed % 4 == 0 else { return }
-        var areStarted = setHolders(.sparesStarted)
-        for _ in 0..<Self.killsOfBusyHolders where areStarted && !environment.interruption.isRequested {
+        for _ in 0..<Self.killsOfBusyHolders / HolderShifts(plan).spares {
+            guard !environment.interruption.isRequested, setHolders(.sparesStarted) else { return }
             load.awaitTest(.startBusyHolders, environment.interruption)
-            setHolders(.sparesKilled)
+            if !environment.interruption.isRequested { setHolders(.sparesKilled) }
             load.ask(.stopBusyHolders, parts: 1)
-            areStarted = setHolders(.sparesStarted)
         }
-        if !areStarted { untested = "a client's death within a request, because further adapters didn't start" }
+        setHolders(.sparesStarted)
     }
 }

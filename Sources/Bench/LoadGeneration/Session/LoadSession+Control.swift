@@ -67,7 +67,7 @@ extension LoadSession {
     private func closeAbandonedLocks() {
         let goOn = { [unowned self] in settleAll { [unowned self] in readUsersWrites() } }
         guard let abandonedLocks else { return goOn() }
-        abandonedLocks.close(then: goOn)
+        abandonedLocks.close(at: MonotonicClock.now(), then: goOn)
     }
 
     /// Tests all that is still at stake.

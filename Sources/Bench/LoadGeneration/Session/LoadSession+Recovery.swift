@@ -43,7 +43,9 @@ extension LoadSession {
         }
     }
 
-    package func stopBusyHolders() { loop.perform { [self] in abandonedLocks?.stopBusyHolders() } }
+    package func stopBusyHolders() {
+        loop.perform { [self] in abandonedLocks?.stopBusyHolders(at: MonotonicClock.now()) }
+    }
 
     /// Takes the last ``AbandonedLocks``, once no other lock is held. The load must be at rest.
     package func abandonLastLocks() {
@@ -65,6 +67,29 @@ extension LoadSession {
             recovery.visits = visits
             visits.run(at: MonotonicClock.now()) { [unowned self] _ in visit([]) }
         }
+    }
+
+    /// Lets a successor take one of them, whose holder stands still.
+    package func succeedLateHolder() {
+        loop.perform { [self] in
+            guard let (lock, client, release) = abandonedLocks?.overtaken else { return }
+            lateRelease?.succeed(in: lock, by: client, before: release)
+            awaitLateRelease()
+        }
+    }
+
+    /// Lets that holder release it, once it runs again.
+    package func releaseLate() {
+        loop.perform { [self] in
+            lateRelease?.releaseAfterRenewal(at: MonotonicClock.now())
+            awaitLateRelease()
+        }
+    }
+
+    private func awaitLateRelease() {
+        guard let lateRelease else { return }
+        recovery.isRunning = true
+        lateRelease.settle(at: MonotonicClock.now()) { [unowned self] in visit([]) }
     }
 
     /// Ends a test that was interrupted. The final reads must not meet its writes.

@@ -10,8 +10,8 @@ final class AbandonedLocks {
     private enum Kind: Comparable {
         /// From after the load.
         case late
-        /// The same, for the ``TakeoverRace`` with this number.
-        case raced(Int)
+        /// The same, for a ``TakeoverRace``.
+        case raced
         /// From the time of the load.
         case early
         /// The last one of a busy holder.
@@ -26,6 +26,7 @@ final class AbandonedLocks {
         /// The client that asks for it. A grant through another node could repair this client's node.
         var rival: Int
         var isFreed = false
+        var hasRaced = false
         /// Whether the latest attempt failed although its client got a free lock.
         var isRefused = false
     }
@@ -60,6 +61,7 @@ final class AbandonedLocks {
         self?.locks.append(
             Lock(number: $0.number, leaseEnd: $1 + $0.lease, release: $0.release, kind: .halfDone, rival: $0.client))
     }
+    private lazy var takeoverRace = TakeoverRace(requests)
     private var contests = 0
     private var holders = 0
     private var takings = 0
@@ -167,16 +169,16 @@ final class AbandonedLocks {
     func startBusyHolders(at now: UInt64, then done: @escaping () -> Void) {
         busyHolders.start(lease: briefLease)
         let end = now + plan.pace.timeout(.seconds(5))
-        wait(at: now, until: { [self] in busyHolders.grants >= 3 * BusyHolders.most || $0 >= end }) { _ in done() }
+        wait(at: now, until: { [self] in busyHolders.areAtWork || $0 >= end }) { _ in done() }
     }
 
-    func stopBusyHolders() { busyHolders.stop() }
+    /// Their adapters have been killed, so no answer is worth waiting for.
+    func stopBusyHolders(at now: UInt64) { busyHolders.close(at: now) }
 
     /// Abandons the last locks, which show whether leases from after the faults end. Calls back when all are taken.
     func abandonLast(at now: UInt64, then done: @escaping () -> Void) {
         busyHolders.stop()
-        // A busy holder's request may last until its timeout, which the brief leases wouldn't.
-        wait(at: now, until: { [self] _ in busyHolders.count == 0 }) { [self] now in
+        wait(at: now, until: { [self] _ in busyHolders.haveLeftAll }) { [self] now in
             if !plan.hasBusyHolders { takeLast(at: now) }
             wait(at: now, until: { [self] _ in takings == 0 }) { _ in done() }
         }
@@ -185,8 +187,8 @@ final class AbandonedLocks {
     private func takeLast(at now: UInt64) {
         var terms = Terms(lease: briefLease, deadline: now + plan.pace.timeout(.seconds(15)), kind: .late)
         abandon(on: terms)
+        terms.kind = .raced
         for race in 0..<TakeoverRace.locks where plan.isFromFile {
-            terms.kind = .raced(race)
             abandon(for: rivals[race % rivals.count], on: terms)
         }
     }
@@ -237,18 +239,34 @@ final class AbandonedLocks {
         let due = max(now, locks.map(\.leaseEnd).max() ?? now)
         let patience = Visits.Patience(nanoseconds: due - now + plan.patienceWithAbandonedLocks, fewestAttempts: 2)
         let order = locks.indices.reversed().sorted { locks[$0].kind < locks[$1].kind }
-        return Visits(count: locks.count, patience, setAlarm: requests.setAlarm) { [self] number, user, turn, then in
+        return Visits(count: locks.count, patience, setAlarm: requests.setAlarm) { [self] number, user, _, then in
             let place = order[number]
             let lock = locks[place]
-            let start = lock.kind == .late ? now : max(now, lock.leaseEnd)
-            guard case .raced(let race) = lock.kind, turn == user else {
-                return requests.setAlarm(start) { _ in self.ask(for: place, as: user, then: then) }
-            }
-            TakeoverRace(requests: requests, number: race).run(for: lock.number, after: start) { [self] in
-                locks[place].isFreed = $0
-                then($0, $1)
+            requests.setAlarm(lock.kind == .late ? now : max(now, lock.leaseEnd)) { [self] now in
+                guard lock.kind == .raced, !lock.hasRaced, now < lock.leaseEnd + TakeoverRace.longestWait else {
+                    return ask(for: place, as: user, then: then)
+                }
+                race(for: place, at: now, then: then)
             }
         }
+    }
+
+    /// A server may round a lease up. So the race waits until a lock that was taken with this one has become free.
+    private func race(for place: Int, at now: UInt64, then: @escaping (Bool, UInt64) -> Void) {
+        let scouts = locks.filter { $0.kind == .late }
+        guard scouts.isEmpty || scouts.contains(where: \.isFreed) else { return then(false, now) }
+        guard !takeoverRace.isRunning else { return then(false, now) }
+        locks[place].hasRaced = true
+        takeoverRace.run(for: locks[place].number, at: now) { [self] grants, now in
+            locks[place].isFreed = grants > 0
+            if grants > 1 { contests += 1 }
+            then(grants > 0, now)
+        }
+    }
+
+    /// A lock from after the load that has gone to a rival, and whose first holder doesn't know that.
+    var overtaken: (lock: UInt16, client: Int, release: StakedLock.Release)? {
+        locks.first { $0.kind == .late && $0.isFreed }.map { ($0.number, $0.rival, $0.release) }
     }
 
     /// A rival keeps its client for as long as that can get a free lock.
@@ -291,9 +309,9 @@ final class AbandonedLocks {
     }
 
     /// Releases the locks that no rival has got, since the servers might keep them for ever.
-    func close(then done: @escaping () -> Void) {
+    func close(at now: UInt64, then done: @escaping () -> Void) {
         isClosed = true
-        busyHolders.stop()
+        busyHolders.close(at: now)
         let held = locks.filter { !$0.isFreed }
         var left = held.count
         guard left > 0 else { return done() }

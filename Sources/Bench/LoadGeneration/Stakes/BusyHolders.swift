@@ -26,11 +26,14 @@ final class BusyHolders {
         var release: StakedLock.Release?
     }
 
-    static let most = 8
     /// Other stakes need some of the 65,536 locks too. Beyond the first bound, only a failure leads to a new lock.
     private static let mostLocks = (inPassing: 40_000, inAll: 50_000)
     private static let retryNanoseconds = UInt64.milliseconds(100)
 
+    /// How many work at once.
+    let size: Int
+    /// A library may keep something for each lock, which would stay on running servers.
+    private let mayTakeNewLocks: Bool
     private let requests: StakedLock.Requests
     private let requestsWithLease: (UInt64) -> StakedLock.Requests
     private let onLeaving: (Lock, _ now: UInt64) -> Void
@@ -39,34 +42,44 @@ final class BusyHolders {
     private var users = 0
     private var usedLocks = 0
     private var stops = 0
-    /// How many haven't left their last lock yet.
-    private(set) var count = 0
     /// How many locks they have got since the latest start.
-    private(set) var grants = 0
+    private var grants = 0
+    /// The lock that each user has asked for last.
+    private var latest: [Int: Lock] = [:]
 
     init(
         _ plan: PlannedTrial, requestsWithLease: @escaping (UInt64) -> StakedLock.Requests,
         onLeaving: @escaping (Lock, _ now: UInt64) -> Void
     ) {
+        size = plan.isDrill ? 2 : 8
+        mayTakeNewLocks = !plan.isDrill
         leastLease = plan.workload.leaseNanoseconds
         requests = requestsWithLease(leastLease)
         self.requestsWithLease = requestsWithLease
         self.onLeaving = onLeaving
     }
 
+    var areAtWork: Bool { grants >= 3 * size }
+    var haveLeftAll: Bool { latest.isEmpty }
+
     func start(lease: UInt64) {
-        count += Self.most
         grants = 0
-        for client in 0..<Self.most {
-            begin(by: client, lease: lease, takesNewLocks: client.isMultiple(of: 2), after: stops)
+        for client in 0..<size {
+            begin(by: client, lease: lease, takesNewLocks: mayTakeNewLocks && client.isMultiple(of: 2), after: stops)
         }
     }
 
     /// Each ends with the request that it has under way, or with that lock's release.
     func stop() { stops += 1 }
 
+    /// Leaves all locks without waiting for the requests that are under way.
+    func close(at now: UInt64) {
+        stop()
+        for user in latest.keys.sorted() { leave(as: user, at: now) }
+    }
+
     private func begin(by client: Int, lease: UInt64, takesNewLocks: Bool, after earlierStops: Int) {
-        guard stops == earlierStops, usedLocks < Self.mostLocks.inAll else { return count -= 1 }
+        guard stops == earlierStops, usedLocks < Self.mostLocks.inAll else { return }
         let user = PlannedTrial.firstBusyUser + users
         users += 1
         let holder = Holder(user: user, client: client, lease: lease, takesNewLocks: takesNewLocks, stops: stops)
@@ -79,31 +92,34 @@ final class BusyHolders {
     }
 
     private func take(_ number: UInt16, as holder: Holder) {
+        note(number, of: holder)
         requestsWithLease(holder.lease).acquire(number, holder.user, holder.client) { [self] release, now in
             guard let release else {
-                leave(number, as: holder, at: now)
+                leave(as: holder.user, at: now)
                 return replace(holder, at: now)
             }
             grants += 1
             leastLease = min(leastLease, holder.lease)
             var next = holder
             next.release = release
+            note(number, of: next)
             release { [self, next] now in goOn(from: number, as: next, at: now) }
         }
     }
 
     private func goOn(from number: UInt16, as holder: Holder, at now: UInt64) {
-        guard stops == holder.stops else {
-            leave(number, as: holder, at: now)
-            return count -= 1
-        }
+        guard stops == holder.stops else { return leave(as: holder.user, at: now) }
         let lock = holder.takesNewLocks && usedLocks < Self.mostLocks.inPassing ? newLock() : number
         requests.setAlarm(now) { _ in self.take(lock, as: holder) }
     }
 
-    private func leave(_ number: UInt16, as holder: Holder, at now: UInt64) {
-        guard let release = holder.release else { return }
-        onLeaving(Lock(number: number, client: holder.client, lease: holder.lease, release: release), now)
+    private func note(_ number: UInt16, of holder: Holder) {
+        guard let release = holder.release, stops == holder.stops else { return }
+        latest[holder.user] = Lock(number: number, client: holder.client, lease: holder.lease, release: release)
+    }
+
+    private func leave(as user: Int, at now: UInt64) {
+        if let lock = latest.removeValue(forKey: user) { onLeaving(lock, now) }
     }
 
     private func replace(_ holder: Holder, at now: UInt64) {

@@ -13,6 +13,8 @@ final class LateRelease {
     private let requests: StakedLock.Requests
     private var held: (lock: UInt16, client: Int, since: UInt64, release: StakedLock.Release)?
     private var isPaused = false
+    /// The rest of a test that ``succeed(in:by:before:)`` has begun.
+    private var rest: (() -> Void)?
     /// The requests and waits that haven't ended.
     private var steps = 0
 
@@ -38,9 +40,32 @@ final class LateRelease {
         guard let (lock, client, since, late) = held.take() else { return }
         guard now > since + lease else { return send(late) }
         acquire(lock, as: 1, by: client) { [self] successor, _ in
-            send(late) { now in
-                if let successor { self.challenge(lock, heldUntil: successor, by: client + 1, at: now) }
-            }
+            send(late, of: lock, under: successor, by: client)
+        }
+    }
+
+    /// Takes a lock whose lease has ended, and whose holder is still to release it.
+    func succeed(in lock: UInt16, by client: Int, before late: @escaping StakedLock.Release) {
+        acquire(lock, as: 1, by: client) { [self] successor, _ in
+            rest = { [unowned self] in send(late, of: lock, under: successor, by: client) }
+        }
+    }
+
+    /// Lets that holder release. It has just been resumed, and an overdue renewal may overwrite the successor.
+    func releaseAfterRenewal(at now: UInt64) {
+        guard let rest = rest.take() else { return }
+        steps += 1
+        requests.setAlarm(now + min(lease / 4, .milliseconds(150))) { [self] _ in
+            steps -= 1
+            rest()
+        }
+    }
+
+    private func send(
+        _ late: @escaping StakedLock.Release, of lock: UInt16, under successor: StakedLock.Release?, by client: Int
+    ) {
+        send(late) { now in
+            if let successor { self.challenge(lock, heldUntil: successor, by: client + 1, at: now) }
         }
     }
 

@@ -4,32 +4,38 @@ import Records
 /// Rivals that ask at the same moment for a lock whose lease has ended.
 ///
 /// A takeover may check the lease in one step, and replace the holder in another. The judge then sees two holders.
-struct TakeoverRace {
+final class TakeoverRace {
     /// How many locks a trial has for this, since rivals meet between those steps only by chance.
     static let locks = 12
+    /// No race begins later than this after its lease's end.
+    static let longestWait = UInt64.seconds(40)
     private static let rivals = 4
     /// A rival that comes before the lease's end is refused, and no longer in step with the others.
-    private static let marginNanoseconds = UInt64.milliseconds(50)
-    private static let gapNanoseconds = UInt64.milliseconds(20)
-    private static let holdNanoseconds = UInt64.milliseconds(40)
+    private static let marginNanoseconds = UInt64.milliseconds(20)
+    private static let holdNanoseconds = UInt64.milliseconds(30)
 
-    let requests: StakedLock.Requests
-    /// Its position among the trial's races.
-    let number: Int
+    private let requests: StakedLock.Requests
+    /// One runs at a time. Each further user may need a connection, and Consul takes only 200 from one address.
+    private(set) var isRunning = false
 
-    /// - Parameter done: gets whether any rival was granted the lock, when all have ended.
-    func run(for lock: UInt16, after leaseEnd: UInt64, then done: @escaping (Bool, UInt64) -> Void) {
+    init(_ requests: StakedLock.Requests) { self.requests = requests }
+
+    /// - Parameter done: gets the number of grants, when all rivals have ended.
+    func run(for lock: UInt16, at now: UInt64, then done: @escaping (Int, UInt64) -> Void) {
+        isRunning = true
         var open = Self.rivals
-        var isGranted = false
-        let finish = { (now: UInt64) in
+        var grants = 0
+        let finish = { [self] (now: UInt64) in
             open -= 1
-            if open == 0 { done(isGranted, now) }
+            guard open == 0 else { return }
+            isRunning = false
+            done(grants, now)
         }
-        requests.setAlarm(leaseEnd + Self.marginNanoseconds + UInt64(number) * Self.gapNanoseconds) { _ in
-            for rival in number * Self.rivals..<(number + 1) * Self.rivals {
+        requests.setAlarm(now + Self.marginNanoseconds) { [requests] _ in
+            for rival in 0..<Self.rivals {
                 requests.acquire(lock, PlannedTrial.firstRacingUser + rival, rival) { release, now in
                     guard let release else { return finish(now) }
-                    isGranted = true
+                    grants += 1
                     requests.setAlarm(now + Self.holdNanoseconds) { _ in release(finish) }
                 }
             }

@@ -204,8 +204,8 @@ struct Evidence {
     private var adviceOnLastFault: String {
         let advice = "; add 'for 1s' to that fault, so that "
         if record.plan.faults.last?.awaitsHolder == true {
-            return
-                "; that holder's lock may have outlasted its lease of \(DurationText.write(record.plan.workload.leaseNanoseconds))"
+            let lease = DurationText.write(record.plan.workload.leaseNanoseconds)
+            return "; that holder's lock may have outlasted its lease of \(lease)"
         }
         if record.plan.faults.last?.cutsPower == true { return advice + "power returns" }
         return block.load?.deadNodes == record.plan.nodes ? advice + "the nodes restart" : ""

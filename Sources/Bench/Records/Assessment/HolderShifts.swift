@@ -7,8 +7,8 @@ package struct HolderShifts: Equatable {
     package static let mostAdapters = 12
     /// Each group reaches so many nodes, since some may be down.
     private static let mostNodes = 3
-    /// The adapters besides those groups. One may serve a request at a time, and a crash or a race needs several.
-    package static let spares = 6
+    /// Each adapter may open many connections, which running servers need for their own clients.
+    private static let ofDrill = (mostAdapters: 3, width: 1, spares: 1)
 
     /// The number of adapters in each group.
     package let width: Int
@@ -16,9 +16,14 @@ package struct HolderShifts: Equatable {
     package let changes: Set<Int>
     /// Whether they are killed in the end, as the faults do with holders. A lock may end only with its connection.
     package let areKilled: Bool
+    /// The adapters besides those groups. One may serve a request at a time, and a crash or a race needs several.
+    package let spares: Int
 
     package init(_ plan: PlannedTrial) {
-        width = plan.hasBusyHolders ? 0 : max(1, min(plan.nodes, Self.mostNodes))
+        let usual = (mostAdapters: Self.mostAdapters, width: max(1, min(plan.nodes, Self.mostNodes)), spares: 6)
+        let bounds = plan.isDrill ? Self.ofDrill : usual
+        width = plan.hasBusyHolders ? 0 : bounds.width
+        spares = bounds.spares
         areKilled = !plan.stakesLocks && !plan.pausesHolder
         let faults = plan.faults
         let crashes = faults.indices.filter { faults[$0].command != nil || faults[$0].form?.killedNode != nil }
@@ -29,11 +34,11 @@ package struct HolderShifts: Equatable {
         }
         let byNeed = crashes.prefix(1) + crashes.suffix(1) + crashes + others
         let moments = byNeed.map { Self.first(strikingWith: $0, in: faults) }.uniqued()
-        changes = Set(moments.prefix(width == 0 ? 0 : Self.mostAdapters / width - 1))
+        changes = Set(moments.prefix(bounds.mostAdapters / bounds.width - 1))
     }
 
     package var adapters: Int { width * (changes.count + 1) }
-    package var allAdapters: Int { adapters + Self.spares }
+    package var allAdapters: Int { adapters + spares }
 
     private static func first(strikingWith place: Int, in faults: [TimedFault]) -> Int {
         let time = faults[place].afterNanoseconds

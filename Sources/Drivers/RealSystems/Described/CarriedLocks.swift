@@ -21,7 +21,8 @@ final class CarriedLocks {
     private var held: [UInt32: (release: Request, deaths: Int)] = [:]
     /// Until when the release of each acquisition in doubt is repeated, by its owner.
     private var doubted: [Bytes: UInt64] = [:]
-    /// The releases of a busy holder's failed requests, which wait for its next release so that they mend nothing.
+    /// The releases for a busy holder's requests that haven't succeeded. They wait for its next release, since they
+    /// would mend a lock that was left without a lease.
     private var withheld: [UInt32: [Request]] = [:]
     private var acquisitions = 0
     /// The least time in which a staked lock was refused, and when this client may next ask for one again.
@@ -52,9 +53,10 @@ final class CarriedLocks {
             }
             let isStaked = LockSource.isStaked(lock, options: servers.request.plan.workload)
             call.restart = { [unowned call, self] in acquire(request, for: user, attempt: 0, isStaked: isStaked, call) }
+            let isWithheld = withhold(Self.release(of: request), for: user)
             call.onFailure = { [unowned call, self] failure in
-                guard failure.isUnknown else { return }
-                mend(with: Self.release(of: request, at: call.adapter), for: user, call.hub, isHeld: false)
+                guard failure.isUnknown, !isWithheld else { return }
+                abandon(Self.release(of: request, at: call.adapter), call.hub, isHeld: false)
             }
             acquire(request, for: user, attempt: 0, isStaked: isStaked, call)
         case .release(_, let user, _):
@@ -63,8 +65,11 @@ final class CarriedLocks {
                 return call.fail(.unknown(.disconnected, "the holder was killed"))
             }
             for earlier in withheld.removeValue(forKey: user) ?? [] { abandon(earlier, call.hub, isHeld: true) }
-            call.onFailure = { [hub = call.hub, self] _ in mend(with: request, for: user, hub, isHeld: true) }
-            carrier.send(request, call) {
+            if !withhold(request, for: user) {
+                call.onFailure = { [hub = call.hub, self] _ in abandon(request, hub, isHeld: true) }
+            }
+            carrier.send(request, call) { [self] in
+                withheld[user] = nil
                 if case .done = $0 { call.answer(.released(true)) } else { call.answer(.released(false)) }
             }
         default: call.fail(.notDone(.rejected, "only acquire and release are possible"))
@@ -108,6 +113,7 @@ final class CarriedLocks {
             guard let number = isFenced ? Self.number(ofToken: token) : 0 else {
                 return carrier.reject(call, .malformed("the token of a grant is no number"))
             }
+            withheld[user]?.removeAll { $0.owner == request.owner }
             held[user] = (Self.release(of: request, token: token, at: call.adapter), carrier.seat.deaths)
             // The lease began no earlier than the last request.
             let waited = (sent - min(sent, call.started)) / 1_000
@@ -115,15 +121,15 @@ final class CarriedLocks {
         }
     }
 
-    private func mend(with release: Request, for user: UInt32, _ hub: ClientHub, isHeld: Bool) {
-        guard held[user] != nil, case .busy? = servers.request.plan.leaseTester(owner: Int(user)) else {
-            return abandon(release, hub, isHeld: isHeld)
-        }
+    /// Returns false unless the user is a busy holder that has a lock to release.
+    private func withhold(_ release: @autoclosure () -> Request, for user: UInt32) -> Bool {
+        guard case .busy? = servers.request.plan.leaseTester(owner: Int(user)), held[user] != nil else { return false }
         // Its own adapter may be killed by then.
-        var later = release
+        var later = release()
         later.holder = nil
         later.adapter = nil
         withheld[user, default: []].append(later)
+        return true
     }
 
     /// Frees a lock that may be held without its user knowing, so that the others needn't wait for the lease.

@@ -50,6 +50,8 @@ final class HolderAdapters: @unchecked Sendable {  // only the trial's thread us
         case .abandoning:
             let places = activeShift.value
             return places.isEmpty ? nil : places.lowerBound + client % places.count
+        // A race needs two processes.
+        case .racing(let user) where shifts.spares == 1 && user.isMultiple(of: 2): return nil
         case .racing(let user), .busy(let user):
             let places = readySpares.value
             return places.isEmpty ? nil : places[user % places.count]

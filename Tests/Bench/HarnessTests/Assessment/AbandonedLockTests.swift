@@ -24,6 +24,8 @@ struct AbandonedLockTests {
         case takesOverOldLease
         /// All rivals that come at the same moment take an ended lease over.
         case racyTakeover
+        /// The same, and each lease lasts 730 ms longer.
+        case racyRoundedTakeover
         case endsNoLaterLease
         case oneNodeRestoresNoLeases
     }
@@ -60,6 +62,7 @@ struct AbandonedLockTests {
         private func end(of hold: (since: UInt64, lease: UInt64), for client: Int) -> UInt64 {
             switch (flaw, hold.since < Self.restart) {
             case (.renewsLeases, true): Self.restart + 2 * hold.lease
+            case (.racyRoundedTakeover, _): hold.since + hold.lease + .milliseconds(730)
             case (.restoresNoLeases, true), (.endsNoLaterLease, false): .max
             case (.oneNodeRestoresNoLeases, true) where client % 3 == 1: .max
             case (.revivesEndedLeases, _) where Self.outage.contains(hold.since + hold.lease): .max
@@ -72,7 +75,9 @@ struct AbandonedLockTests {
             _ lock: UInt16, lease: UInt64, by client: Int, _ then: @escaping (StakedLock.Release?, UInt64) -> Void
         ) {
             let isBusy = holds[lock].map { now < end(of: $0, for: client) && takeovers[lock] != now } ?? false
-            if flaw == .racyTakeover, !isBusy, holds[lock] != nil { takeovers[lock] = now }
+            if [.racyTakeover, .racyRoundedTakeover].contains(flaw), !isBusy, holds[lock] != nil {
+                takeovers[lock] = now
+            }
             let isDown = flaw == .deadNode && client % 3 == 1 && now > Self.restart
             if flaw == .refusesShortLeases, lease < .seconds(10) { return alarms.append((now, { then(nil, $0) })) }
             if isBusy, flaw == .renewsOnRefusal { holds[lock] = (now, lease) }
@@ -123,16 +128,16 @@ struct AbandonedLockTests {
         locks.endSeries()
         locks.abandonLast(at: server.now) { locks.visits(at: server.now).run(at: server.now) { areServed = $0 } }
         server.run(until: .seconds(170))
-        let grantsTwice = [.takesOverOldLease, .racyTakeover].contains(flaw)
+        let grantsTwice = [.takesOverOldLease, .racyTakeover, .racyRoundedTakeover].contains(flaw)
         let endsLeases = grantsTwice || [.none, .renewsLeases, .deadNode, .refusesShortLeases].contains(flaw)
         #expect(areServed == endsLeases && locks.tally.hasHeldLock != endsLeases)
         #expect(server.hasTwoHolders == grantsTwice)
         #expect(locks.tally.early == 18 && locks.tally.late == 3 + TakeoverRace.locks)
         // This server lets nobody wait, so only a second holder counts.
-        #expect((locks.tally.contested > 0) == (flaw == .takesOverOldLease))
+        #expect((locks.tally.contested > 0) == grantsTwice)
         #expect((locks.tally.refused == 0) == endsLeases)
         var isClosed = false
-        locks.close { isClosed = true }
+        locks.close(at: server.now) { isClosed = true }
         server.run(until: .seconds(171))
         #expect(isClosed && server.holds.isEmpty)
     }
@@ -149,9 +154,21 @@ struct AbandonedLockTests {
         server.run(until: .milliseconds(200))
         locks.abandonLast(at: server.now) { locks.visits(at: server.now).run(at: server.now) { _ in } }
         server.run(until: .seconds(170))
-        #expect(locks.tally.freed == BusyHolders.most)
+        #expect(locks.tally.freed == 8)
         #expect(locks.tally.hasHeldLock == crashes && !server.hasTwoHolders)
         #expect(locks.tally.refusedHalfDone == (crashes ? 1 : 0))
+    }
+
+    @Test("an interruption releases the locks of busy holders whose requests are still under way")
+    func interruption() throws {
+        let server = Server(.none)
+        var plan = try plan("2s kill 0", "3s restart 0")
+        plan.hasBusyHolders = true
+        let locks = AbandonedLocks(plan, rivals: [0], requestsWithLease: server.requests)
+        locks.leadUp(at: 0, windowStart: 0)
+        server.run(until: .milliseconds(20))
+        locks.close(at: server.now) {}
+        #expect(locks.tally.halfDone == 8)
     }
 
     @Test("an owner's number tells which test it belongs to")

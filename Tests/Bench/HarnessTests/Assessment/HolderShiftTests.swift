@@ -20,4 +20,13 @@ struct HolderShiftTests {
         #expect(shifts.changes.sorted() == changes)
         #expect(shifts.adapters == nodes * (changes.count + 1) && shifts.adapters <= HolderShifts.mostAdapters)
     }
+
+    @Test("running servers get at most four further ones")
+    func drill() throws {
+        var plan = try RecordExamples.plan()
+        plan.subject = .external
+        plan.nodes = 5
+        plan.faults = try (1...6).map { try TimedFault(parsing: "\($0)s run: true") }
+        #expect(HolderShifts(plan).allAdapters == 4 && HolderShifts(plan).changes == [0, 5])
+    }
 }

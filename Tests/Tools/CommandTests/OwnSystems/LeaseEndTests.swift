@@ -108,6 +108,13 @@ struct LeaseEndTests {
         #expect(record.verdict.isCorrect, "\(text)")
     }
 
+    @Test("renewals don't hide a release that ignores the owner", .enabled(if: Tier.isAll))
+    func carelessRelease() async throws {
+        let (record, text) = try await run(
+            way: "careless", client: Self.renewing, nodes: 1, flags: "--rate 20 --fault '1s pause holder for 2s'")
+        #expect(record.verdict.isViolated, "\(text)")
+    }
+
     @Test("a crash between a lock and its lease gets no pass", .enabled(if: Tier.isAll))
     func halfDone() async throws {
         let (record, text) = try await run(

@@ -75,7 +75,7 @@ struct OwnDrillTests {
         // The command makes the next two checks fail, and fails itself until they have.
         let check = "if [ -f sick ]; then mv sick weak; false; else ! rm weak; fi"
         let (run, commands) = try await drill(on: "sound", "[ ! -f sick ] && [ ! -f weak ] && touch sick", check: check)
-        #expect(run.result.status == 0 && commands == 2, "\(run.result.testDescription)")
+        #expect(run.result.status == 0 && commands == 3, "\(run.result.testDescription)")
     }
 
     @Test(

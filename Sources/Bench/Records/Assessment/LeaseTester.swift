@@ -1,0 +1,27 @@
+/// What a user beside the load does, if its requests need processes of their own.
+package enum LeaseTester: Equatable {
+    case abandoning
+    /// Each has the position among its kind.
+    case racing(Int)
+    case busy(Int)
+}
+
+extension PlannedTrial {
+    /// Each ``LeaseTester`` has a range of numbers among the further users of a client.
+    package static let firstRacingUser = 448
+    package static let firstAbandoningUser = 512
+    package static let firstBusyUser = 65_536
+
+    /// The owner's number of one of a client's further users. The users of the load and of scripts have the lower ones.
+    package func owner(ofFurtherUser user: Int, client: Int) -> Int { (inFlight + 1 + user) * clients + client }
+
+    /// Nil for all other users.
+    package func leaseTester(owner: Int) -> LeaseTester? {
+        switch owner / clients - inFlight - 1 {
+        case ..<Self.firstRacingUser: nil
+        case let user where user < Self.firstAbandoningUser: .racing(user - Self.firstRacingUser)
+        case ..<Self.firstBusyUser: .abandoning
+        case let user: .busy(user - Self.firstBusyUser)
+        }
+    }
+}
