@@ -65,14 +65,21 @@ final class CarriedLocks {
                 return call.fail(.unknown(.disconnected, "the holder was killed"))
             }
             for earlier in withheld.removeValue(forKey: user) ?? [] { abandon(earlier, call.hub, isHeld: true) }
-            if !withhold(request, for: user) {
+            if withhold(request, for: user) {
+                // Beginning anew would send the withheld copy too, which may make the server deny this one.
+                call.restart = { [unowned call, self] in release(request, for: user, call) }
+            } else {
                 call.onFailure = { [hub = call.hub, self] _ in abandon(request, hub, isHeld: true) }
             }
-            carrier.send(request, call) { [self] in
-                withheld[user] = nil
-                if case .done = $0 { call.answer(.released(true)) } else { call.answer(.released(false)) }
-            }
+            release(request, for: user, call)
         default: call.fail(.notDone(.rejected, "only acquire and release are possible"))
+        }
+    }
+
+    private func release(_ request: Request, for user: UInt32, _ call: Call<LockResult>) {
+        carrier.send(request, call) { [self] in
+            withheld[user] = nil
+            if case .done = $0 { call.answer(.released(true)) } else { call.answer(.released(false)) }
         }
     }
 

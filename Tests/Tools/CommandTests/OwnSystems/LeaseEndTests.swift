@@ -115,6 +115,14 @@ struct LeaseEndTests {
         #expect(record.verdict.isViolated, "\(text)")
     }
 
+    @Test("a busy holder's release that is refused at first isn't sent twice", .enabled(if: Tier.isAll))
+    func refusedRelease() async throws {
+        let (record, text) = try await run(
+            way: "shedding", client: Self.requests(lease: "$LEASE_MS") + "\n    not-done: [503]", nodes: 1,
+            flags: Self.flags.replacing("kill 1", with: "kill 0"))
+        #expect(record.verdict.isCorrect, "\(text)")
+    }
+
     @Test("a crash between a lock and its lease gets no pass", .enabled(if: Tier.isAll))
     func halfDone() async throws {
         let (record, text) = try await run(

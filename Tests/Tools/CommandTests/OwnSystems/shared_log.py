@@ -19,6 +19,7 @@ $WAY says what a restarted node lacks of the rows that it had applied:
 - halved: nothing, but it writes a lock before the end of its lease.
 - racy: nothing, but it takes an ended lease over 5 ms after it has checked that.
 - careless: nothing, but a release frees the lock of any holder.
+- shedding: nothing, but it refuses every 50th request with 503.
 - slow: nothing, but each node takes 50 ms for a request.
 
 A lease is a number of milliseconds, `none`, or `heartbeat-ID` for 3 s from that file's latest change.
@@ -26,6 +27,7 @@ A lease is a number of milliseconds, `none`, or `heartbeat-ID` for 3 s from that
 """
 
 import fcntl
+import itertools
 import json
 import math
 import os
@@ -77,6 +79,7 @@ if way in ("missed", "deaf", "merge", "head", "gap", "deaf-gap") and rows:
 position = log.tell()
 marks = applied.open("ab", buffering=0)
 lock = threading.Lock()
+requests = itertools.count(1)
 
 
 def follow():
@@ -146,6 +149,8 @@ def apply(key, body):
 
 
 def handle(key, body, _):
+    if way == "shedding" and next(requests) % 50 == 0:
+        return 503, ""
     hold = data.get(key)
     is_taken_over = way == "racy" and hold and hold[1] < time.time() and not body.endswith(" 0")
     if is_taken_over:
