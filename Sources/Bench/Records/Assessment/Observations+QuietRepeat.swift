@@ -32,7 +32,9 @@ extension Observations {
         }
         var unstaked = other
         unstaked.load?.heldAcross = nil
-        let gap = Evidence(unstaked, Assessment.facts(in: unstaked)).gap ?? other.history?.fencing?.reason
+        // Counters that begin at a lock's creation time look like a shared one under so many new locks.
+        let doubtAboutTokens = other.measured.plan.hasBusyHolders ? nil : other.history?.fencing?.reason
+        let gap = Evidence(unstaked, Assessment.facts(in: unstaked)).gap ?? doubtAboutTokens
         quietRepeat = QuietObservation(
             faults: (quietRepeat?.faults ?? []) + faults,
             gap: gap ?? disturbance ?? lackOfSign(in: other))
