@@ -62,6 +62,10 @@ extension TrialLoad {
     func awaitTest(_ order: LoadOrder, _ interruption: Interruption) {
         guard !interruption.isRequested else { return }
         ask(order, parts: 1)
+        awaitEndOfTest(interruption)
+    }
+
+    func awaitEndOfTest(_ interruption: Interruption) {
         while status().isTestingRecovery, !interruption.isRequested { Pause.milliseconds(5) }
     }
 }

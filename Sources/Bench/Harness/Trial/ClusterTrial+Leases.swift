@@ -1,4 +1,5 @@
 import Deployments
+import LoopbackRuntime
 import ProtocolKit
 import Records
 
@@ -43,8 +44,11 @@ extension ClusterTrial {
     /// The ``LateRelease`` of the window finds no successor if its library goes on renewing. These holders stand still.
     private func releaseLate() {
         load.awaitTest(.succeedLateHolder, environment.interruption)
+        load.ask(.releaseLate, parts: 1)
+        // The first release then waits at its adapter.
+        Pause.milliseconds(10)
         setHolders(.resumed)
-        load.awaitTest(.releaseLate, environment.interruption)
+        load.awaitEndOfTest(environment.interruption)
     }
 
     /// In a search, only every fourth round does.

@@ -69,19 +69,18 @@ extension LoadSession {
         }
     }
 
-    /// Lets a successor take one of them, whose holder stands still.
+    /// Lets successors take two of them, whose holders stand still.
     package func succeedLateHolder() {
         loop.perform { [self] in
-            guard let (lock, client, release) = abandonedLocks?.overtaken else { return }
-            lateRelease?.succeed(in: lock, by: client, before: release)
+            lateRelease?.succeed(in: abandonedLocks?.overtaken ?? [])
             awaitLateRelease()
         }
     }
 
-    /// Lets that holder release it, once it runs again.
+    /// Lets those holders release them.
     package func releaseLate() {
         loop.perform { [self] in
-            lateRelease?.releaseAfterRenewal(at: MonotonicClock.now())
+            lateRelease?.releaseUnderSuccessors(at: MonotonicClock.now())
             awaitLateRelease()
         }
     }

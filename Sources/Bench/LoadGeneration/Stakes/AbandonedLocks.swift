@@ -26,7 +26,7 @@ final class AbandonedLocks {
         /// The client that asks for it. A grant through another node could repair this client's node.
         var rival: Int
         var isFreed = false
-        var hasRaced = false
+        var races = 0
         /// Whether the latest attempt failed although its client got a free lock.
         var isRefused = false
     }
@@ -243,7 +243,9 @@ final class AbandonedLocks {
             let place = order[number]
             let lock = locks[place]
             requests.setAlarm(lock.kind == .late ? now : max(now, lock.leaseEnd)) { [self] now in
-                guard lock.kind == .raced, !lock.hasRaced, now < lock.leaseEnd + TakeoverRace.longestWait else {
+                guard lock.kind == .raced, lock.races < TakeoverRace.mostAttempts,
+                    now < lock.leaseEnd + TakeoverRace.longestWait
+                else {
                     return ask(for: place, as: user, then: then)
                 }
                 race(for: place, at: now, then: then)
@@ -256,7 +258,7 @@ final class AbandonedLocks {
         let scouts = locks.filter { $0.kind == .late }
         guard scouts.isEmpty || scouts.contains(where: \.isFreed) else { return then(false, now) }
         guard !takeoverRace.isRunning else { return then(false, now) }
-        locks[place].hasRaced = true
+        locks[place].races += 1
         takeoverRace.run(for: locks[place].number, at: now) { [self] grants, now in
             locks[place].isFreed = grants > 0
             if grants > 1 { contests += 1 }
@@ -264,9 +266,9 @@ final class AbandonedLocks {
         }
     }
 
-    /// A lock from after the load that has gone to a rival, and whose first holder doesn't know that.
-    var overtaken: (lock: UInt16, client: Int, release: StakedLock.Release)? {
-        locks.first { $0.kind == .late && $0.isFreed }.map { ($0.number, $0.rival, $0.release) }
+    /// The locks from after the load that have gone to a rival, and whose first holders don't know that.
+    var overtaken: [(lock: UInt16, client: Int, release: StakedLock.Release)] {
+        locks.filter { $0.kind < .early && $0.isFreed }.map { ($0.number, $0.rival, $0.release) }
     }
 
     /// A rival keeps its client for as long as that can get a free lock.

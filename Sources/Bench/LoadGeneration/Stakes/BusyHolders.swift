@@ -32,8 +32,9 @@ final class BusyHolders {
 
     /// How many work at once.
     let size: Int
-    /// A library may keep something for each lock, which would stay on running servers.
-    private let mayTakeNewLocks: Bool
+    /// How many new locks they may take after each start. A library may keep something for each on running servers.
+    private let newLocksPerStart: Int
+    private var newLocksLeft = 0
     private let requests: StakedLock.Requests
     private let requestsWithLease: (UInt64) -> StakedLock.Requests
     private let onLeaving: (Lock, _ now: UInt64) -> Void
@@ -52,7 +53,7 @@ final class BusyHolders {
         onLeaving: @escaping (Lock, _ now: UInt64) -> Void
     ) {
         size = plan.isDrill ? 2 : 8
-        mayTakeNewLocks = !plan.isDrill
+        newLocksPerStart = plan.isDrill ? 12 : Self.mostLocks.inPassing
         leastLease = plan.workload.leaseNanoseconds
         requests = requestsWithLease(leastLease)
         self.requestsWithLease = requestsWithLease
@@ -64,8 +65,9 @@ final class BusyHolders {
 
     func start(lease: UInt64) {
         grants = 0
+        newLocksLeft = min(newLocksPerStart, Self.mostLocks.inPassing - usedLocks)
         for client in 0..<size {
-            begin(by: client, lease: lease, takesNewLocks: mayTakeNewLocks && client.isMultiple(of: 2), after: stops)
+            begin(by: client, lease: lease, takesNewLocks: client.isMultiple(of: 2), after: stops)
         }
     }
 
@@ -88,6 +90,7 @@ final class BusyHolders {
 
     private func newLock() -> UInt16 {
         usedLocks += 1
+        newLocksLeft -= 1
         return requests.newLock()
     }
 
@@ -109,7 +112,7 @@ final class BusyHolders {
 
     private func goOn(from number: UInt16, as holder: Holder, at now: UInt64) {
         guard stops == holder.stops else { return leave(as: holder.user, at: now) }
-        let lock = holder.takesNewLocks && usedLocks < Self.mostLocks.inPassing ? newLock() : number
+        let lock = holder.takesNewLocks && newLocksLeft > 0 ? newLock() : number
         requests.setAlarm(now) { _ in self.take(lock, as: holder) }
     }
 

@@ -7,14 +7,14 @@ import ProtocolKit
 final class LateRelease {
     /// Its users follow those of the staked locks and of the visits.
     private static let firstUser = StakedLock.users + Visits.mostUsers
-    static let users = firstUser..<firstUser + 3
+    static let users = firstUser..<firstUser + 5
 
     private let lease: UInt64
     private let requests: StakedLock.Requests
     private var held: (lock: UInt16, client: Int, since: UInt64, release: StakedLock.Release)?
     private var isPaused = false
-    /// The rest of a test that ``succeed(in:by:before:)`` has begun.
-    private var rest: (() -> Void)?
+    /// What is left to do for each lock of ``succeed(in:)``, and the time after which it is due.
+    private var rests: [(delay: UInt64, work: () -> Void)] = []
     /// The requests and waits that haven't ended.
     private var steps = 0
 
@@ -44,28 +44,40 @@ final class LateRelease {
         }
     }
 
-    /// Takes a lock whose lease has ended, and whose holder is still to release it.
-    func succeed(in lock: UInt16, by client: Int, before late: @escaping StakedLock.Release) {
-        acquire(lock, as: 1, by: client) { [self] successor, _ in
-            rest = { [unowned self] in send(late, of: lock, under: successor, by: client) }
+    /// Takes two locks whose leases have ended, and whose holders stand still and are yet to release them.
+    ///
+    /// One release is to come before the library notices its loss. The other gives an overdue renewal time to
+    /// overwrite the successor.
+    func succeed(in locks: [(lock: UInt16, client: Int, release: StakedLock.Release)]) {
+        let tests: [(user: Int, delay: UInt64)] = [(1, 0), (3, min(lease / 4, .milliseconds(150)))]
+        for (late, test) in zip(locks, tests) {
+            acquire(late.lock, as: test.user, by: late.client) { [self] successor, _ in
+                let work = { [unowned self] in
+                    send(late.release, of: late.lock, under: successor, by: late.client, rival: test.user + 1)
+                }
+                rests.append((test.delay, work))
+            }
         }
     }
 
-    /// Lets that holder release. It has just been resumed, and an overdue renewal may overwrite the successor.
-    func releaseAfterRenewal(at now: UInt64) {
-        guard let rest = rest.take() else { return }
-        steps += 1
-        requests.setAlarm(now + min(lease / 4, .milliseconds(150))) { [self] _ in
-            steps -= 1
-            rest()
+    /// Lets those holders release. They are about to be resumed.
+    func releaseUnderSuccessors(at now: UInt64) {
+        for rest in rests {
+            steps += 1
+            requests.setAlarm(now + rest.delay) { [self] _ in
+                steps -= 1
+                rest.work()
+            }
         }
+        rests = []
     }
 
     private func send(
-        _ late: @escaping StakedLock.Release, of lock: UInt16, under successor: StakedLock.Release?, by client: Int
+        _ late: @escaping StakedLock.Release, of lock: UInt16, under successor: StakedLock.Release?, by client: Int,
+        rival: Int = 2
     ) {
         send(late) { now in
-            if let successor { self.challenge(lock, heldUntil: successor, by: client + 1, at: now) }
+            if let successor { self.challenge(lock, heldUntil: successor, as: rival, by: client + 1, at: now) }
         }
     }
 
@@ -77,9 +89,9 @@ final class LateRelease {
     }
 
     private func challenge(
-        _ lock: UInt16, heldUntil release: @escaping StakedLock.Release, by client: Int, at now: UInt64
+        _ lock: UInt16, heldUntil release: @escaping StakedLock.Release, as user: Int, by client: Int, at now: UInt64
     ) {
-        acquire(lock, as: 2, by: client) { [self] rival, now in
+        acquire(lock, as: user, by: client) { [self] rival, now in
             // Holds that only touch don't overlap.
             if let rival { send(rival, at: now + .milliseconds(1)) }
         }

@@ -9,6 +9,8 @@ final class TakeoverRace {
     static let locks = 12
     /// No race begins later than this after its lease's end.
     static let longestWait = UInt64.seconds(40)
+    /// A race without a grant is repeated. A rival may have to watch a lock for a whole lease, and time out first.
+    static let mostAttempts = 3
     private static let rivals = 4
     /// A rival that comes before the lease's end is refused, and no longer in step with the others.
     private static let marginNanoseconds = UInt64.milliseconds(20)
