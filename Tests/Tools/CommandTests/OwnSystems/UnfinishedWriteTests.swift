@@ -68,7 +68,10 @@ struct UnfinishedWriteTests {
             file(Self.locks, way: way),
             "--think 50ms --warm-up 0s --timeout 20s --lease 4s --fault 'served+200ms kill 0 for 10ms'")
         #expect(run.result.status == (way == "sound" ? 0 : 4), "\(run.result.testDescription)")
-        if way == "sound" { #expect(run.records.first?.laterFaults?.map(\.fault) == ["kill 0", "restart 0"]) }
+        guard way == "sound" else { return }
+        // One crash for the counter, one under busy holders, and at least one series of eight.
+        let crashes = Array(repeatElement(["kill 0", "restart 0"], count: 10).joined())
+        #expect(run.records.first?.laterFaults?.map(\.fault).starts(with: crashes) == true)
     }
 
     @Test("a lost cas shows although the load has none", arguments: Tier.sample(1, of: ["unswapping", "sound"]))
