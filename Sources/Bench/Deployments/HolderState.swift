@@ -4,5 +4,5 @@ package enum HolderState: Sendable {
     case relieved
     case allStopped, resumed
     /// The spare ones carry the requests of busy holders, and of rivals that race.
-    case sparesStarted, sparesKilled
+    case sparesStarted, sparesStopped, sparesKilled
 }

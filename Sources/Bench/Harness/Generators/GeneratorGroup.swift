@@ -74,6 +74,9 @@ package final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind 
         case .testLeases: for session in sessions(first: true) { session.testLeases() }
         case .succeedLateHolder: for session in sessions(first: true) { session.succeedLateHolder() }
         case .releaseLate: for session in sessions(first: true) { session.releaseLate() }
+        case .startHoldersForPause: for session in sessions(first: true) { session.startHoldersForPause() }
+        case .succeedPausedHolders: for session in sessions(first: true) { session.succeedPausedHolders() }
+        case .challengeSuccessors: for session in sessions(first: true) { session.challengeSuccessors() }
         case .beginBlackout: for session in sessions { session.beginBlackout() }
         case .writeInBlackout(let role): for session in sessions(first: true) { session.writeInBlackout(role) }
         case .writeInRow(let time): for session in sessions(first: true) { session.writeInRow(for: time) }

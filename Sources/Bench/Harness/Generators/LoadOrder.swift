@@ -20,6 +20,9 @@ package enum LoadOrder: Sendable, Codable {
     case testLeases
     case succeedLateHolder
     case releaseLate
+    case startHoldersForPause
+    case succeedPausedHolders
+    case challengeSuccessors
     /// The next six are for the time in which all nodes are about to lose power.
     case beginBlackout
     case writeInBlackout(BlackoutRole)

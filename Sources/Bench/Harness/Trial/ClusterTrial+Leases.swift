@@ -1,11 +1,14 @@
 import Deployments
 import LoopbackRuntime
+import Measurement
 import ProtocolKit
 import Records
 
 extension ClusterTrial {
     /// How many processes are killed. Each kill meets a request between two of its steps only by chance.
     private static let killsOfBusyHolders = 18
+    /// The same for pauses. Each round takes a lease, and none begins after this time.
+    private static let pausesOfBusyHolders = (processes: 24, mostRounds: 8, nanoseconds: UInt64.seconds(40))
 
     /// Is called when a fault strikes. See ``HolderShifts``.
     func relieveHolders() {
@@ -33,13 +36,33 @@ extension ClusterTrial {
         if plan.hasBusyHolders { setHolders(.sparesKilled) }
         if !setHolders(.allStopped) { seen.load?.hasRunningHolders = true }
         load.awaitTest(.testLeases, environment.interruption)
-        if plan.pausesHolder, deployment.abilities.setHolders != nil { releaseLate() }
+        if releasesLate { releaseLate() }
+        if pausesBusyHolders, load.status().abandonedLocks?.hasHeldLock == false { pauseBusyHolders() }
         guard !environment.interruption.isRequested else { return }
         seen.load?.abandonedLocks = load.status().abandonedLocks
-        if killsBusyHolders, seen.load?.abandonedLocks?.halfDone == 0 {
-            untested = "a client's death within a request, because no further adapter got a lock"
-        }
+        if let gap = seen.load?.abandonedLocks.flatMap(untestedPart) { untested = gap }
     }
+
+    /// The first test that has found no chance to show a defect; nil if all have.
+    private func untestedPart(of tally: AbandonedLockTally) -> String? {
+        guard !tally.hasHeldLock, !plan.hasBusyHolders else { return nil }
+        if killsBusyHolders, tally.halfDone == 0 {
+            return "a client's death within a request, because no further adapter got a lock"
+        }
+        if plan.isFromFile, tally.raced == 0 {
+            return "a race for a lock after its lease, because no rival won one in time"
+        }
+        if releasesLate, tally.releasedLate == 0 {
+            return "a release after the lease, because no successor got that lock"
+        }
+        if pausesBusyHolders, tally.takenInPause == 0 {
+            return "a client's pause within a request, because no successor got its lock meanwhile"
+        }
+        return nil
+    }
+
+    private var releasesLate: Bool { plan.delaysReleases && deployment.abilities.setHolders != nil }
+    private var pausesBusyHolders: Bool { releasesLate && killsBusyHolders }
 
     /// The ``LateRelease`` of the window finds no successor if its library goes on renewing. These holders stand still.
     private func releaseLate() {
@@ -65,5 +88,19 @@ extension ClusterTrial {
             load.ask(.stopBusyHolders, parts: 1)
         }
         setHolders(.sparesStarted)
+    }
+
+    /// Stops a library in the middle of its requests, until their leases have ended.
+    private func pauseBusyHolders() {
+        let bounds = Self.pausesOfBusyHolders
+        let end = MonotonicClock.now() + bounds.nanoseconds
+        for _ in 0..<min(bounds.mostRounds, bounds.processes / HolderShifts(plan).spares) {
+            guard !environment.interruption.isRequested, MonotonicClock.now() < end else { return }
+            load.awaitTest(.startHoldersForPause, environment.interruption)
+            setHolders(.sparesStopped)
+            load.awaitTest(.succeedPausedHolders, environment.interruption)
+            setHolders(.resumed)
+            load.awaitTest(.challengeSuccessors, environment.interruption)
+        }
     }
 }

@@ -72,8 +72,10 @@ extension LoadSession {
 
     /// Tests all that is still at stake.
     func settleAll(then done: @escaping () -> Void) {
-        guard let lateRelease else { return settleStakes(then: done) }
-        lateRelease.settle(at: MonotonicClock.now()) { [unowned self] in settleStakes(then: done) }
+        guard let lateRelease, let pausedRequests else { return settleStakes(then: done) }
+        lateRelease.settle(at: MonotonicClock.now()) { [unowned self] in
+            pausedRequests.settle(at: MonotonicClock.now()) { [unowned self] in settleStakes(then: done) }
+        }
     }
 
     private func settleStakes(then done: @escaping () -> Void) {

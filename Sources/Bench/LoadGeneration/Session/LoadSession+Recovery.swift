@@ -1,4 +1,5 @@
 import Measurement
+import Records
 
 /// A test of what the servers have recovered, while the load is at rest.
 struct RecoveryTest {
@@ -89,6 +90,36 @@ extension LoadSession {
         guard let lateRelease else { return }
         recovery.isRunning = true
         lateRelease.settle(at: MonotonicClock.now()) { [unowned self] in visit([]) }
+    }
+
+    /// Starts the holders of the ``PausedRequests``. This test counts as over once they are at work.
+    package func startHoldersForPause() {
+        testPausedRequests { $0.startHolders(lease: $1.leastLease, at: MonotonicClock.now(), then: $2) }
+    }
+
+    package func succeedPausedHolders() {
+        testPausedRequests { $0.succeed(expiry: $1.expiry, at: MonotonicClock.now(), then: $2) }
+    }
+
+    package func challengeSuccessors() {
+        testPausedRequests { $0.settle(at: MonotonicClock.now(), then: $2) }
+    }
+
+    private func testPausedRequests(
+        _ step: @escaping @Sendable (PausedRequests, AbandonedLocks, _ done: @escaping () -> Void) -> Void
+    ) {
+        loop.perform { [self] in
+            guard let pausedRequests, let abandonedLocks else { return }
+            recovery.isRunning = true
+            step(pausedRequests, abandonedLocks) { [unowned self] in visit([]) }
+        }
+    }
+
+    var tallyOfLeases: AbandonedLockTally? {
+        var tally = abandonedLocks?.tally
+        tally?.releasedLate = lateRelease?.successors ?? 0
+        tally?.takenInPause = pausedRequests?.takeovers ?? 0
+        return tally
     }
 
     /// Ends a test that was interrupted. The final reads must not meet its writes.

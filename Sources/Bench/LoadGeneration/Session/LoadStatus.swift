@@ -173,7 +173,7 @@ extension LoadSession {
             drainingUsers: drainingUsers,
             blackoutProgress: blackout?.progress, blackoutKind: blackout?.kind, blackoutWrites: blackoutWrites,
             heldAcross: stakes?.heldAcross, hasLapsedStakes: stakes?.hasLapsed == true,
-            abandonedLocks: abandonedLocks?.tally, isProbeServed: lockProbe?.isServed, divergence: divergence,
+            abandonedLocks: tallyOfLeases, isProbeServed: lockProbe?.isServed, divergence: divergence,
             unreadNodes: unreadNodes,
             overtime: recorder.overtime ?? [:],
             isServing: recorder.availability?.isServing == true,

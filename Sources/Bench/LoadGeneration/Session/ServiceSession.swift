@@ -138,12 +138,14 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
             raceReach = RaceReach(readingKind: ProvidedService.kind(of: read))
         }
         let isThreatened = plan.faults.contains(where: \.threatensState)
-        let releasesLate = plan.isUsersOwn && plan.pausesHolder
-        guard seat.share.generator == 0, plan.isJudged, isThreatened || releasesLate || plan.abandonsLocks else {
+        guard seat.share.generator == 0, plan.isJudged, isThreatened || plan.delaysReleases || plan.abandonsLocks else {
             return session
         }
         side = SideRequests(of: session) { [invoke] in invoke($0, $1, $2, $3) }
-        if releasesLate { session.lateRelease = side?.makeLateRelease() }
+        if plan.delaysReleases {
+            session.lateRelease = side?.makeLateRelease()
+            session.pausedRequests = side?.makePausedRequests()
+        }
         if plan.isQuietRepeat { session.lockProbe = side?.makeLockProbe() }
         if isThreatened { session.stakes = side?.makeStakes(promise: promise) }
         if plan.abandonsLocks { session.abandonedLocks = side?.makeAbandonedLocks(promise: promise) }

@@ -42,7 +42,7 @@ final class AbandonedLocks {
     /// Each holder is a user of its own, since a user's next request may keep its session alive.
     private static let firstHolder = PlannedTrial.firstAbandoningUser
     /// They ask for a lock that a rival has just taken over.
-    static let secondRivals = LateRelease.users.upperBound..<LateRelease.users.upperBound + Visits.mostUsers
+    static let secondRivals = StakedLock.users + Visits.mostUsers..<StakedLock.users + 2 * Visits.mostUsers
     private static let briefLease = UInt64.seconds(1)
     private static let retryNanoseconds = UInt64.milliseconds(100)
     private static let contestNanoseconds = UInt64.milliseconds(50)
@@ -55,14 +55,17 @@ final class AbandonedLocks {
     private let lease: UInt64
     private let briefLease: UInt64
     /// The shortest lease that the servers have granted.
-    private var leastLease: UInt64
+    private(set) var leastLease: UInt64
+    /// The longest time for which a rival has waited for one of the last locks.
+    private var longestWait: UInt64 = 0
     private var locks: [Lock] = []
-    private lazy var busyHolders = BusyHolders(plan, requestsWithLease: requestsWithLease) { [weak self] in
+    private lazy var busyHolders = BusyHolders(plan, for: .crash, requestsWithLease: requestsWithLease) { [weak self] in
         self?.locks.append(
             Lock(number: $0.number, leaseEnd: $1 + $0.lease, release: $0.release, kind: .halfDone, rival: $0.client))
     }
     private lazy var takeoverRace = TakeoverRace(requests)
     private var contests = 0
+    private var wonRaces = 0
     private var holders = 0
     private var takings = 0
     private var hasLeadUp = false
@@ -95,8 +98,12 @@ final class AbandonedLocks {
         tally.refused = refused.count
         tally.refusedHalfDone = refused.count { $0.kind == .halfDone }
         tally.contested = contests
+        tally.raced = wonRaces
         return tally
     }
+
+    /// How long the servers keep a lock with the least lease when its holder stands still.
+    var expiry: UInt64 { max(leastLease, longestWait) }
 
     // MARK: Holders
 
@@ -235,18 +242,18 @@ final class AbandonedLocks {
     ///
     /// They ask for the last ones at once, since a refusal may renew a lease. They wait for the others' leases, which
     /// may be longer than the session of a holder that stands still.
-    func visits(at now: UInt64) -> Visits {
-        let due = max(now, locks.map(\.leaseEnd).max() ?? now)
-        let patience = Visits.Patience(nanoseconds: due - now + plan.patienceWithAbandonedLocks, fewestAttempts: 2)
+    func visits(at start: UInt64) -> Visits {
+        let due = max(start, locks.map(\.leaseEnd).max() ?? start)
+        let patience = Visits.Patience(nanoseconds: due - start + plan.patienceWithAbandonedLocks, fewestAttempts: 2)
         let order = locks.indices.reversed().sorted { locks[$0].kind < locks[$1].kind }
         return Visits(count: locks.count, patience, setAlarm: requests.setAlarm) { [self] number, user, _, then in
             let place = order[number]
             let lock = locks[place]
-            requests.setAlarm(lock.kind == .late ? now : max(now, lock.leaseEnd)) { [self] now in
+            requests.setAlarm(lock.kind == .late ? start : max(start, lock.leaseEnd)) { [self] now in
                 guard lock.kind == .raced, lock.races < TakeoverRace.mostAttempts,
                     now < lock.leaseEnd + TakeoverRace.longestWait
                 else {
-                    return ask(for: place, as: user, then: then)
+                    return ask(for: place, as: user, since: start, then: then)
                 }
                 race(for: place, at: now, then: then)
             }
@@ -261,6 +268,7 @@ final class AbandonedLocks {
         locks[place].races += 1
         takeoverRace.run(for: locks[place].number, at: now) { [self] grants, now in
             locks[place].isFreed = grants > 0
+            if grants > 0 { wonRaces += 1 }
             if grants > 1 { contests += 1 }
             then(grants > 0, now)
         }
@@ -272,12 +280,13 @@ final class AbandonedLocks {
     }
 
     /// A rival keeps its client for as long as that can get a free lock.
-    private func ask(for place: Int, as visitor: Int, then: @escaping (Bool, UInt64) -> Void) {
+    private func ask(for place: Int, as visitor: Int, since start: UInt64, then: @escaping (Bool, UInt64) -> Void) {
         let client = locks[place].rival
         let user = StakedLock.users + visitor
         requests.acquire(locks[place].number, user, client) { [self] release, now in
             if let release {
                 locks[place].isFreed = true
+                if locks[place].kind == .late { longestWait = max(longestWait, now - start) }
                 return contest(locks[place], as: visitor, heldUntil: now + Self.contestNanoseconds, release) {
                     then(true, $0)
                 }

@@ -1,11 +1,14 @@
 import ProtocolKit
 import Records
 
-/// Users that take and release locks again and again, so that a crash meets their requests half done.
+/// Users that take and release locks again and again, so that a fault meets their requests half done.
 ///
 /// A request may take two steps, as `SETNX` and `EXPIRE` do. One that fails isn't mended by a release, and its lock is
 /// left to its lease.
 final class BusyHolders {
+    /// The fault that is to meet them.
+    enum Purpose { case crash, pause }
+
     /// A lock that one of them has asked for, and no longer uses.
     struct Lock {
         let number: UInt16
@@ -40,7 +43,7 @@ final class BusyHolders {
     private let onLeaving: (Lock, _ now: UInt64) -> Void
     /// The shortest lease that the servers have granted.
     private var leastLease: UInt64
-    private var users = 0
+    private var nextUser: Int
     private var usedLocks = 0
     private var stops = 0
     /// How many locks they have got since the latest start.
@@ -49,11 +52,20 @@ final class BusyHolders {
     private var latest: [Int: Lock] = [:]
 
     init(
-        _ plan: PlannedTrial, requestsWithLease: @escaping (UInt64) -> StakedLock.Requests,
+        _ plan: PlannedTrial, for purpose: Purpose, requestsWithLease: @escaping (UInt64) -> StakedLock.Requests,
         onLeaving: @escaping (Lock, _ now: UInt64) -> Void
     ) {
-        size = plan.isDrill ? 2 : 8
-        newLocksPerStart = plan.isDrill ? 12 : Self.mostLocks.inPassing
+        switch purpose {
+        case .crash:
+            size = plan.isDrill ? 2 : 8
+            newLocksPerStart = plan.isDrill ? 12 : Self.mostLocks.inPassing
+            nextUser = PlannedTrial.firstBusyUser
+        case .pause:
+            // Each has a successor and a rival.
+            size = plan.isDrill ? 2 : PlannedTrial.usersOfPausedRequests.count / 2
+            newLocksPerStart = 0
+            nextUser = PlannedTrial.firstBusyUser + Self.mostLocks.inAll
+        }
         leastLease = plan.workload.leaseNanoseconds
         requests = requestsWithLease(leastLease)
         self.requestsWithLease = requestsWithLease
@@ -82,9 +94,8 @@ final class BusyHolders {
 
     private func begin(by client: Int, lease: UInt64, takesNewLocks: Bool, after earlierStops: Int) {
         guard stops == earlierStops, usedLocks < Self.mostLocks.inAll else { return }
-        let user = PlannedTrial.firstBusyUser + users
-        users += 1
-        let holder = Holder(user: user, client: client, lease: lease, takesNewLocks: takesNewLocks, stops: stops)
+        let holder = Holder(user: nextUser, client: client, lease: lease, takesNewLocks: takesNewLocks, stops: stops)
+        nextUser += 1
         take(newLock(), as: holder)
     }
 

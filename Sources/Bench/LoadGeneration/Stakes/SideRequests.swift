@@ -88,6 +88,13 @@ final class SideRequests<ProvidedService: Service> {
 
     /// Nil if the service has no locks.
     @inline(never) @_semantics("optimize.sil.specialize.generic.never")
+    func makePausedRequests() -> PausedRequests? {
+        guard let source = ProvidedService.Source.self as? any LockStakingSource.Type else { return nil }
+        return PausedRequests(session.plan) { [self] in lockRequests(from: source, lease: $0) }
+    }
+
+    /// Nil if the service has no locks.
+    @inline(never) @_semantics("optimize.sil.specialize.generic.never")
     func makeLockProbe() -> LockProbe? {
         guard let source = ProvidedService.Source.self as? any LockStakingSource.Type else { return nil }
         return LockProbe(lockRequests(from: source))

@@ -14,6 +14,12 @@ package struct AbandonedLockTally: Sendable, Codable, Equatable {
     package var refusedHalfDone = 0
     /// How many of the freed ones a second rival has got, who asked while the first held them.
     package var contested = 0
+    /// How many have gone to one of several rivals that asked at the same moment.
+    package var raced = 0
+    /// How many a successor held when their holders released them after all.
+    package var releasedLate = 0
+    /// How many further locks a successor held when their holders went on after a pause within a request.
+    package var takenInPause = 0
 
     package static let empty = AbandonedLockTally()
 
@@ -31,6 +37,12 @@ extension PlannedTrial {
     package var abandonsLocks: Bool {
         guard !isQuietRepeat else { return hasBusyHolders }
         return (stakesLocks || (isUsersOwn && faults.contains(where: \.awaitsHolder))) && workload.keyPrefix != nil
+    }
+
+    /// Whether a fault may keep a user's release from the servers until its lease has ended.
+    package var delaysReleases: Bool {
+        guard isUsersOwn, !isQuietRepeat else { return false }
+        return pausesHolder || faults.contains { $0.separatedClients?.isEmpty == false }
     }
 
     /// The trial waits for its end, so it is short unless it has to outlast a restart.

@@ -7,17 +7,22 @@ package enum LeaseTester: Equatable {
 }
 
 extension PlannedTrial {
-    /// Each ``LeaseTester`` has a range of numbers among the further users of a client.
-    package static let firstRacingUser = 448
+    /// Each test of leases has a range of numbers among the further users of a client.
+    package static let usersOfLateReleases = 448..<453
+    package static let usersOfPausedRequests = 456..<480
+    package static let firstRacingUser = 496
     package static let firstAbandoningUser = 512
     package static let firstBusyUser = 65_536
 
     /// The owner's number of one of a client's further users. The users of the load and of scripts have the lower ones.
     package func owner(ofFurtherUser user: Int, client: Int) -> Int { (inFlight + 1 + user) * clients + client }
 
+    /// An owner's number among its client's further users. It is negative for all other users.
+    package func furtherUser(owner: Int) -> Int { owner / clients - inFlight - 1 }
+
     /// Nil for all other users.
     package func leaseTester(owner: Int) -> LeaseTester? {
-        switch owner / clients - inFlight - 1 {
+        switch furtherUser(owner: owner) {
         case ..<Self.firstRacingUser: nil
         case let user where user < Self.firstAbandoningUser: .racing(user - Self.firstRacingUser)
         case ..<Self.firstBusyUser: .abandoning

@@ -47,9 +47,21 @@ struct ViolationStory {
             .map { "\($0.actorAndNode), outside the cycle: \($0.label)." }
     }
 
-    private func isOfFurtherUser(_ event: Counterexample.Event) -> Bool {
-        guard let match = event.actor.wholeMatch(of: /c(?:lient )?(\d+)/), let user = Int(match.1) else { return false }
-        return user >= record.plan.owner(ofFurtherUser: 0, client: 0)
+    /// Says what the further users among the events were testing; nil if there are none.
+    private var hintOnFurtherUsers: String? {
+        let plan = record.plan
+        let owners = events.compactMap { $0.actor.wholeMatch(of: /c(?:lient )?(\d+)/).flatMap { Int($0.1) } }
+        let users = owners.map(plan.furtherUser).filter { $0 >= 0 }
+        guard plan.family == .locks, !users.isEmpty else { return nil }
+        let further = "Clients from c\(plan.clients * plan.inFlight) on are further ones"
+        if users.contains(where: PlannedTrial.usersOfPausedRequests.contains) {
+            return "\(further). After the load, they took this lock over from one that was paused within a request. "
+                + "Does the library check the owner and release in two steps? "
+        }
+        if users.contains(where: PlannedTrial.usersOfLateReleases.contains) {
+            return "\(further). They took this lock over from one that went on after its lease, and released late. "
+        }
+        return "\(further), which test locks around faults. "
     }
 
     var command: String { ReproduceCommand.text(of: record.plan) }
@@ -168,11 +180,7 @@ struct ViolationStory {
             let hint = "The loss of power may have taken a write that was acknowledged, or that an answer had shown. "
             table.caption = (hint + table.caption).trimmed
         }
-        if record.plan.family == .locks, events.contains(where: isOfFurtherUser) {
-            let hint =
-                "Clients from c\(record.plan.clients * record.plan.inFlight) on are further ones, which test locks around faults. "
-            table.caption = (hint + table.caption).trimmed
-        }
+        if let hint = hintOnFurtherUsers { table.caption = (hint + table.caption).trimmed }
         if record.hasQuietRepeat {
             let hint = "This happened after the window, when \(record.wordsOfQuietRepeat). "
             table.caption = (hint + table.caption).trimmed

@@ -64,8 +64,9 @@ final class HolderAdapters: @unchecked Sendable {  // only the trial's thread us
         switch state {
         case .relieved: relieve()
         case .allStopped: send(shifts.areKilled ? SIGKILL : SIGSTOP, to: ofShifts)
-        case .resumed: send(SIGCONT, to: ofShifts)
+        case .resumed: send(SIGCONT, to: ofShifts.lowerBound..<ofSpares.upperBound)
         case .sparesStarted: return startSpares(within: patience)
+        case .sparesStopped: send(SIGSTOP, to: ofSpares)
         case .sparesKilled: killSpares()
         }
         return true

@@ -133,9 +133,10 @@ struct AbandonedLockTests {
         #expect(areServed == endsLeases && locks.tally.hasHeldLock != endsLeases)
         #expect(server.hasTwoHolders == grantsTwice)
         #expect(locks.tally.early == 18 && locks.tally.late == 3 + TakeoverRace.locks)
-        // This server lets nobody wait, so only a second holder counts.
+        // This server refuses a busy lock without a queue, so a second rival gets one only through a flaw.
         #expect((locks.tally.contested > 0) == grantsTwice)
         #expect((locks.tally.refused == 0) == endsLeases)
+        if endsLeases { #expect(locks.tally.raced > 0) }
         var isClosed = false
         locks.close(at: server.now) { isClosed = true }
         server.run(until: .seconds(171))
@@ -175,8 +176,9 @@ struct AbandonedLockTests {
     func users() throws {
         let plan = try plan()
         let owner = { plan.owner(ofFurtherUser: $0, client: plan.clients - 1) }
-        #expect(plan.leaseTester(owner: owner(AbandonedLocks.secondRivals.upperBound - 1)) == nil)
-        #expect(plan.leaseTester(owner: owner(PlannedTrial.firstRacingUser + 47)) == .racing(47))
+        #expect(AbandonedLocks.secondRivals.upperBound <= PlannedTrial.usersOfLateReleases.lowerBound)
+        #expect(plan.leaseTester(owner: owner(PlannedTrial.usersOfPausedRequests.upperBound - 1)) == nil)
+        #expect(plan.leaseTester(owner: owner(PlannedTrial.firstRacingUser + 3)) == .racing(3))
         #expect(plan.leaseTester(owner: owner(PlannedTrial.firstAbandoningUser)) == .abandoning)
         #expect(plan.leaseTester(owner: owner(PlannedTrial.firstBusyUser)) == .busy(0))
     }

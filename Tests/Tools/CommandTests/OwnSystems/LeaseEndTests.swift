@@ -115,6 +115,22 @@ struct LeaseEndTests {
         #expect(record.verdict.isViolated, "\(text)")
     }
 
+    @Test(
+        "a release that checks the owner in a step of its own is a violation", .enabled(if: Tier.isAll),
+        arguments: ["1s pause holder for 2s", "1s partition c0|rest for 500ms"])
+    func checkedRelease(fault: String) async throws {
+        let (record, text) = try await run(
+            way: "checking", client: Self.renewing, nodes: 1, flags: "--fault '\(fault)'")
+        #expect(record.verdict.isViolated && text.contains("two steps"), "\(text)")
+    }
+
+    @Test("a sound library passes every test of late releases", .enabled(if: Tier.isAll))
+    func soundRelease() async throws {
+        let (record, text) = try await run(
+            way: "sound", client: Self.renewing, flags: "--fault '1s pause holder for 2s'")
+        #expect(record.verdict.isCorrect && record.untested == nil, "\(text)")
+    }
+
     @Test("a busy holder's release that is refused at first isn't sent twice", .enabled(if: Tier.isAll))
     func refusedRelease() async throws {
         let (record, text) = try await run(

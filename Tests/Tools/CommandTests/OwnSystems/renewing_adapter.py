@@ -1,6 +1,7 @@
 """Passes a lock's requests on to a node of `shared_log.py`. A thread renews all its leases.
 
 If $WAY is `late`, the first request waits for 1.5 s. If it is `steps`, a lock gets its lease from a second request.
+If it is `checking`, a release asks who holds the lock, and then frees it whoever does.
 """
 
 import http.client
@@ -22,6 +23,8 @@ def renew():
 
 
 def ask(request):
+    if request["type"] == "release" and os.environ["WAY"] == "checking":
+        return put(request, "mine") or put(request, "0")
     if request["type"] == "release":
         return put(request, "0")
     if os.environ["WAY"] == "steps":

@@ -18,12 +18,12 @@ $WAY says what a restarted node lacks of the rows that it had applied:
 - relapse: nothing at first. Its second restart loses the end of each running lease, until that is renewed.
 - halved: nothing, but it writes a lock before the end of its lease.
 - racy: nothing, but it takes an ended lease over 5 ms after it has checked that.
-- careless: nothing, but a release frees the lock of any holder.
+- careless, checking: nothing, but a release frees the lock of any holder.
 - shedding: nothing, but it refuses every 50th request with 503.
 - slow: nothing, but each node takes 50 ms for a request.
 
 A lease is a number of milliseconds, `none`, or `heartbeat-ID` for 3 s from that file's latest change.
-`+` before a number gives the holder's lock that lease.
+`+` before a number gives the holder's lock that lease. `mine` asks whether the sender holds the lock.
 """
 
 import fcntl
@@ -122,7 +122,9 @@ def bank(request):
 def take_or_release(key, owner, lease_ms):
     holder, end = data.get(key) or (None, 0)
     if lease_ms == "0":
-        return ({key: None}, (200, "")) if holder == owner or way == "careless" else ({}, (409, ""))
+        return ({key: None}, (200, "")) if holder == owner or way in ("careless", "checking") else ({}, (409, ""))
+    if lease_ms == "mine":
+        return {}, (200 if holder == owner else 409, "")
     if lease_ms.startswith("+"):
         return {key: (owner, time.time() + int(lease_ms) / 1000)} if holder == owner else {}, (200, "")
     if end in lost_leases and os.path.getmtime(end) < start:
