@@ -12,19 +12,22 @@ enum TokenCounter {
     static func verdict(of holds: some Collection<LockHoldRecord>, isStaked: (UInt32) -> Bool) -> Verdict {
         guard holds.count(where: { isStaked($0.lock) }) >= leastStakedLocks else { return .correct }
         var coming = holds.sorted { $0.granted < $1.granted }[...]
-        var staked: Set<UInt32> = []
-        // Concurrent grants may have equal tokens, which no shared counter gives.
-        var tokens: Set<UInt64> = []
+        var stakedLocks: Set<UInt32> = []
+        // A counter for each lock begins low, so its first token exceeds no earlier one.
+        var grownLocks = 0
         var highest: LockHoldRecord?
         for hold in holds.sorted(by: { $0.requested < $1.requested }) {
             while let earlier = coming.first, earlier.granted < hold.requested {
                 coming.removeFirst()
-                guard tokens.insert(earlier.token).inserted else { return .correct }
-                if isStaked(earlier.lock) { staked.insert(earlier.lock) }
                 if earlier.token >= highest?.token ?? 0 { highest = earlier }
             }
-            guard let highest, hold.token <= highest.token else { continue }
-            guard staked.count >= leastStakedLocks, isStaked(highest.lock) else { break }
+            let isNew = isStaked(hold.lock) && stakedLocks.insert(hold.lock).inserted
+            guard let highest else { continue }
+            guard hold.token <= highest.token else {
+                if isNew { grownLocks += 1 }
+                continue
+            }
+            guard grownLocks >= leastStakedLocks, isStaked(highest.lock) else { break }
             return .unknown(
                 reason:
                     "all locks seem to share one counter of tokens, and it gave out \(hold.token) after \(highest.token)"

@@ -47,6 +47,19 @@ struct LockJudgeTests {
         #expect(TokenCounter.verdict(of: holds) { _ in true }.isCorrect)
     }
 
+    @Test("a token that is repeated for a request from before the crash doesn't hide a shared counter")
+    func repeatedToken() {
+        let grants: [(requested: UInt64, granted: UInt64, token: UInt64)] = [
+            (0, 1, 7), (10, 11, 8), (20, 21, 9), (30, 32, 10), (31, 50, 10), (60, 61, 9),
+        ]
+        let holds = grants.enumerated().map { place, grant in
+            LockHoldRecord(
+                requested: grant.requested, granted: grant.granted, released: grant.granted + 1, token: grant.token,
+                arrival: 0, lock: UInt32(place), user: 0, client: 0, isShared: false)
+        }
+        #expect(TokenCounter.verdict(of: holds) { $0 > 0 }.isUnknown)
+    }
+
     /// A fault in a history, in a later piece than the records that it contradicts.
     enum Fault: CaseIterable { case none, token, arrival, overlap, staleWrite }
 
