@@ -26,8 +26,8 @@ public struct DeploymentAbilities {
     /// Whether clients stay with a member that fails, because the promise holds only then.
     package var pinsClients = false
     /// Stops or resumes the processes that hold abandoned locks, since a library may renew its locks while it runs.
-    /// Returns false if those processes have failed to start. Nil if the clients have no library.
-    package var setHolders: ((HolderState) -> Bool)?
+    /// Throws if those processes have failed to start. Nil if the clients have no library.
+    package var setHolders: ((HolderState) throws -> Void)?
     /// The number of the election that the latest leader to be found has won; nil if the members don't say.
     package var term: (() -> UInt64?)?
     /// Whether a restarted member takes connections. Without it, a member does as soon as its restart is applied.

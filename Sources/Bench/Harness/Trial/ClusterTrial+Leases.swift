@@ -18,7 +18,15 @@ extension ClusterTrial {
 
     /// Returns false if the processes that it needs have failed to start.
     @discardableResult
-    func setHolders(_ state: HolderState) -> Bool { deployment.abilities.setHolders?(state) ?? true }
+    func setHolders(_ state: HolderState) -> Bool {
+        do {
+            try deployment.abilities.setHolders?(state)
+            return true
+        } catch {
+            failureOfHolders = "\(error)"
+            return false
+        }
+    }
 
     /// Tests that the locks which their holders never released go to others.
     func testLeases() {
@@ -34,7 +42,7 @@ extension ClusterTrial {
         if killsBusyHolders { killBusyHolders() }
         load.awaitTest(.abandonLastLocks, environment.interruption)
         if plan.hasBusyHolders { setHolders(.sparesKilled) }
-        if !setHolders(.allStopped) { seen.load?.hasRunningHolders = true }
+        if !setHolders(.allStopped) || plan.hasBusyHolders { seen.load?.failureOfHolders = failureOfHolders }
         load.awaitTest(.testLeases, environment.interruption)
         if releasesLate { releaseLate() }
         if pausesBusyHolders, load.status().abandonedLocks?.hasHeldLock == false { pauseBusyHolders() }
@@ -47,7 +55,7 @@ extension ClusterTrial {
     private func untestedPart(of tally: AbandonedLockTally) -> String? {
         guard !tally.hasHeldLock, !plan.hasBusyHolders else { return nil }
         if killsBusyHolders, tally.halfDone == 0 {
-            return "a client's death within a request, because no further adapter got a lock"
+            return "a client's death within a request, because \(failureOfHolders ?? "no further adapter got a lock")"
         }
         if plan.isFromFile, tally.raced == 0 {
             return "a race for a lock after its lease, because no rival won one in time"

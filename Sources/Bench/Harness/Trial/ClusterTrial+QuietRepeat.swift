@@ -65,9 +65,7 @@ extension ClusterTrial {
             let users = QuietUsers(quiet, after: first, of: trial.load, on: trial.deployment, environment.interruption)
             trial.quietUsers = users
             if quiet.plan.isDrill { try trial.refuseAbsences(seenBy: users.probe) }
-            if quiet.plan.hasBusyHolders, !trial.setHolders(.sparesStarted) {
-                trial.seen.load?.hasRunningHolders = true
-            }
+            if quiet.plan.hasBusyHolders { trial.setHolders(.sparesStarted) }
             if try trial.take(LoadTurn(whole: quiet.plan)) {
                 seen.add(quietRepeat: trial.finish(), disturbance: users.disturbance)
                 seen.evidence = trial.keepEvidence(of: seen)

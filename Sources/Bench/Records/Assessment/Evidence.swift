@@ -70,8 +70,8 @@ struct Evidence {
             tally.refusedHalfDone == tally.refused
             ? "\(cause), and that lock was still held \(time) after its lease"
             : "after the faults, a lock that its holder never released was still held \(time) after its lease"
-        if load.hasRunningHolders {
-            return finding + "; a library may have renewed it, since further adapters for such holders didn't start"
+        if let failure = load.failureOfHolders {
+            return finding + "; its library kept running and may have renewed it, since \(failure)"
         }
         let mayHaveNone = tally.freed == 0 && record.plan.isFromFile
         return finding

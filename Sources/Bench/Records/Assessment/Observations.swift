@@ -102,8 +102,8 @@ package struct LoadObservation: Sendable {
     package var hasLapsedStakes = false
     /// Nil unless rivals have asked for those locks.
     package var abandonedLocks: AbandonedLockTally?
-    /// Whether their holders' library kept running meanwhile, because it couldn't get processes of its own.
-    package var hasRunningHolders = false
+    /// Why their holders' library got no processes of its own, and so kept running meanwhile; nil if it got them.
+    package var failureOfHolders: String?
     package var finalReads = FinalReads.unanswered
     /// Whether a key took no write, or a lock wasn't granted, when each was tried once more after the faults.
     package var lacksRewrites = false

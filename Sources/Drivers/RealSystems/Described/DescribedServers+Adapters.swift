@@ -57,9 +57,12 @@ extension DescribedServers {
         Patience(nanoseconds: system.file.startNanoseconds) { [request] in request.isCancelled }
     }
 
-    var setHolders: ((HolderState) -> Bool)? {
+    var setHolders: ((HolderState) throws -> Void)? {
         guard system.shiftsOfHolders(in: request.plan) != nil else { return nil }
-        return { [self] in adapters.value?.holders?.set($0, within: patienceWithStart) ?? false }
+        return { [self] state in
+            guard let holders = adapters.value?.holders else { throw DeploymentError("the adapters have ended") }
+            try holders.set(state, within: patienceWithStart)
+        }
     }
 
     /// Lets the adapters of all clients run again, for the requests after the load.

@@ -22,6 +22,8 @@ final class HolderAdapters: @unchecked Sendable {  // only the trial's thread us
     private let activeShift = Guarded(0..<0)
     private let readySpares = Guarded<[Int]>([])
     private var groups: [Int: ProcessGroup] = [:]
+    private var launchError: (any Error)?
+    private var failureOfShifts: DeploymentError?
 
     init(
         _ shifts: HolderShifts, firstPlace: Int, on network: MessageNetwork,
@@ -36,9 +38,12 @@ final class HolderAdapters: @unchecked Sendable {  // only the trial's thread us
 
     /// Starts all shifts or none.
     func start(within patience: Patience) {
-        for place in ofShifts { groups[place] = try? startGroup(place) }
+        launch(ofShifts)
         while ofShifts.contains(where: isStarting), !patience.isOver { Pause.milliseconds(10) }
-        guard ofShifts.allSatisfy(network.isReady) else { return end() }
+        if let silent = ofShifts.first(where: { !network.isReady($0) }) {
+            failureOfShifts = failure(at: silent)
+            return end()
+        }
         activeShift.set(ofShifts.prefix(shifts.width))
     }
 
@@ -58,18 +63,17 @@ final class HolderAdapters: @unchecked Sendable {  // only the trial's thread us
         }
     }
 
-    /// Returns false if the adapters that it needs have failed to start.
-    func set(_ state: HolderState, within patience: Patience) -> Bool {
-        guard ofShifts.isEmpty || !activeShift.value.isEmpty else { return false }
+    /// Throws if the adapters that it needs have failed to start.
+    func set(_ state: HolderState, within patience: Patience) throws {
+        if let failureOfShifts { throw failureOfShifts }
         switch state {
         case .relieved: relieve()
         case .allStopped: send(shifts.areKilled ? SIGKILL : SIGSTOP, to: ofShifts)
         case .resumed: send(SIGCONT, to: ofShifts.lowerBound..<ofSpares.upperBound)
-        case .sparesStarted: return startSpares(within: patience)
+        case .sparesStarted: try startSpares(within: patience)
         case .sparesStopped: send(SIGSTOP, to: ofSpares)
         case .sparesKilled: killSpares()
         }
-        return true
     }
 
     private func relieve() {
@@ -80,8 +84,27 @@ final class HolderAdapters: @unchecked Sendable {  // only the trial's thread us
         send(SIGSTOP, to: active)
     }
 
-    private func startSpares(within patience: Patience) -> Bool {
-        for place in ofSpares { groups[place] = try? startGroup(place) }
+    private func launch(_ places: Range<Int>) {
+        for place in places {
+            do {
+                groups[place] = try startGroup(place)
+            } catch {
+                groups[place] = nil
+                launchError = error
+            }
+        }
+    }
+
+    private func failure(at place: Int) -> DeploymentError {
+        if groups[place] == nil, let launchError {
+            return DeploymentError("a further adapter didn't start: \(launchError)")
+        }
+        let end = groups[place]?.status.map { "ended \(ProcessGroup.words(of: $0))" }
+        return DeploymentError("a further adapter \(end ?? "didn't answer init")")
+    }
+
+    private func startSpares(within patience: Patience) throws {
+        launch(ofSpares)
         var grace: Patience?
         while ofSpares.contains(where: isStarting), !patience.isOver, grace?.isOver != true {
             if grace == nil, ofSpares.contains(where: network.isReady) {
@@ -90,7 +113,7 @@ final class HolderAdapters: @unchecked Sendable {  // only the trial's thread us
             Pause.milliseconds(10)
         }
         readySpares.set(ofSpares.filter { groups[$0] != nil && network.isReady($0) })
-        return !readySpares.value.isEmpty
+        if readySpares.value.isEmpty { throw failure(at: ofSpares.lowerBound) }
     }
 
     private func killSpares() {

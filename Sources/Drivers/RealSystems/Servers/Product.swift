@@ -141,7 +141,7 @@ protocol ServerGroup: AnyObject, Sendable {
     /// See `DeploymentAbilities.pinsClients`.
     var pinsClients: Bool { get }
     /// See `DeploymentAbilities.setHolders`.
-    var setHolders: ((HolderState) -> Bool)? { get }
+    var setHolders: ((HolderState) throws -> Void)? { get }
 
     func status(of member: Int, _ seat: Seat, _ call: Call<MemberStatus>)
     /// Asks a member something that changes nothing, and says whether it serves.
@@ -187,7 +187,7 @@ protocol ServerGroup: AnyObject, Sendable {
 extension ServerGroup {
     var removesData: Bool { true }
     var pinsClients: Bool { false }
-    var setHolders: ((HolderState) -> Bool)? { nil }
+    var setHolders: ((HolderState) throws -> Void)? { nil }
     var findings: [JudgedProperty] { [] }
     func join(_ control: Control) throws {}
     func check() throws {}

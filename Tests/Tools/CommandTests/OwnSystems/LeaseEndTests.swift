@@ -69,6 +69,15 @@ struct LeaseEndTests {
         #expect(record.verdict.isCorrect && record.untested == nil, "\(text)")
     }
 
+    @Test("the reason names a further adapter that has failed to start", .enabled(if: Tier.isAll))
+    func failedAdapter() async throws {
+        let command = "test $COORDBENCH_ADAPTER = 0 || exit 7; exec \(OwnSystem.python("renewing_adapter.py"))"
+        let (record, text) = try await run(
+            way: "sound", client: "adapter: |\n    \(command)", nodes: 1,
+            flags: Self.flags.replacing("kill 1", with: "kill 0"))
+        #expect(record.verdict.reason?.contains(/a further adapter ended .* 7/) == true, "\(text)")
+    }
+
     @Test("its renewals don't hide a lease that only the second restart loses", .enabled(if: Tier.isAll))
     func secondRestart() async throws {
         let flags = "--think 5ms --warm-up 0s --duration 9s --lease 3s --fault '1s kill 0 for 300ms'"
