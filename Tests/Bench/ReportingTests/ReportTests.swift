@@ -124,6 +124,9 @@ import UserText
         let other = ReproduceCommand.text(of: plan)
         #expect(
             other.contains(" --think 1500us ") && other.contains(" --timeout 500ms ") && other.contains(" --no-judge "))
+        #expect(other.contains(" --mix "))
+        plan.extraWrites = [.delete]
+        #expect(!ReproduceCommand.text(of: plan).contains("--mix"))
         #expect(ShellText.text(of: ["a", "it's"]) == "a 'it'\\''s'")
     }
 

@@ -59,7 +59,9 @@ package struct TrialSetting: Sendable, Hashable, CustomStringConvertible {
 
     /// The words after `coordbench run SYSTEM` that run a trial again.
     package static func commandWords(for trial: PlannedTrial) -> [String] {
-        all.filter { $0.matters(to: trial) }.flatMap { setting in
+        // A typed mix would leave the extra writes out.
+        let needed = all.filter { $0.matters(to: trial) && ($0 != mix || trial.extraWrites?.isEmpty != false) }
+        return needed.flatMap { setting in
             setting.values(trial).flatMap { setting.name == judge.name ? ["--no-judge"] : ["--\(setting.flag)", $0] }
         }
     }
