@@ -106,6 +106,22 @@ struct UnservedTests {
         #expect(p99.isLowerBound && p99.nanoseconds > 2 * Self.second)
     }
 
+    @Test("a paused client misses no operations if its request fails afterwards", arguments: [false, true])
+    func pausedClient(wasPaused: Bool) throws {
+        var recorder = recorder(users: 1)
+        for operation in 0..<3_000 as Range<UInt64> {
+            let sent = Self.start + operation * 1_000_000
+            end(&recorder, .answered, intended: sent, received: sent + 900_000)
+        }
+        if wasPaused { recorder.noteResumption(of: 0, at: Self.end - 2_000_000) }
+        end(
+            &recorder, .indeterminate(.timedOut), intended: Self.start + 3 * Self.second, received: Self.end - 1_000_000
+        )
+        recorder.closeAccounts()
+        let record = try whole(recorder)
+        #expect(abs(record.servedShare - (wasPaused ? 1 : 0.6)) < 0.01, "\(record.servedShare)")
+    }
+
     @Test("an immediate refusal in a closed loop counts once")
     func refusedAtOnce() throws {
         var recorder = recorder(users: 1)

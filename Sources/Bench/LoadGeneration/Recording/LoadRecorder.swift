@@ -294,6 +294,8 @@ package struct LoadRecorder {
         availability?.endWait(of: user, at: now, windowEnd: end)
     }
 
+    mutating func noteResumption(of user: Int, at now: UInt64) { missing.resume(user, at: now) }
+
     mutating func noteFurtherAttempt(intended: UInt64) {
         if isCounted(intended) { furtherAttempts &+= 1 }
     }

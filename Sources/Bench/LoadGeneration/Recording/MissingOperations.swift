@@ -27,6 +27,8 @@ struct MissingOperations {
     private var waited: UInt64 = 0
     /// The positions of the waits of each user that hasn't had an answer since.
     private var open: [Int: [Int]] = [:]
+    /// When each user's client was last resumed.
+    private var resumed: [Int: UInt64] = [:]
     /// The time that a user took for one served operation, in the last window that had any; nil before the first.
     var pace: UInt64?
 
@@ -37,9 +39,13 @@ struct MissingOperations {
     mutating func add(kind: Int, user: Int, from start: UInt64, to end: UInt64, isCounted: Bool) {
         guard users > 0, end > start, end - start >= Self.shortestWait, waits.count < Self.mostWaits else { return }
         open[user, default: []].append(waits.count)
-        waits.append(Wait(kind: Int32(kind), isCounted: isCounted, start: start, end: end))
+        let running = min(end, max(start, resumed[user] ?? 0))
+        waits.append(Wait(kind: Int32(kind), isCounted: isCounted, start: running, end: end))
         waited += end - start
     }
+
+    /// A paused client would have started no operation, so none is missing before this time.
+    mutating func resume(_ user: Int, at time: UInt64) { resumed[user] = time }
 
     /// A user has got an answer.
     mutating func serve(_ user: Int, at time: UInt64) {

@@ -42,6 +42,7 @@ extension LoadSession {
             let waiting = stoppedClients.removeValue(forKey: client)?.waiting ?? []
             if fault == .restart { ownClients?.restart(client) } else { ownClients?.setPaused(client, false) }
             for attempt in waiting {
+                load.recorder.noteResumption(of: attempt.user, at: now)
                 load.renew(attempt.user, at: MonotonicClock.now())
                 calls.send(attempt, MonotonicClock.now(), self)
             }
