@@ -45,6 +45,7 @@ struct FaultPhraseTests {
             ("1s Kill Leader", "1 kill 0"),
             ("1s slow disk all x2", "1 slow disk 0 x2; 1 slow disk 1 x2; 1 slow disk 2 x2"),
             ("1s slow disk 0,2 x2 for 1s", "1 slow disk 0 x2; 1 slow disk 2 x2; 2 slow disk 0 x1; 2 slow disk 2 x1"),
+            ("1s cut node 1 for 1s", "1 partition 1|rest; 2 heal"),
             ("1s isolate the leader for 1s; 3s crash node 1", "1 partition 0|rest; 2 heal; 3 kill 1"),
             ("1s slow disk leader 10x; 2s kill 0 1", "1 slow disk 0 x10; 2 kill 0; 2 kill 1"),
             ("1s kill holder for 1s", "1 kill c0; 2 restart c0"),

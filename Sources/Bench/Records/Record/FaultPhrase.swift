@@ -15,7 +15,7 @@ struct FaultPhrase {
         ("former leader", FaultResolver.formerLeader), ("old leader", FaultResolver.formerLeader),
     ]
 
-    private static let synonyms = ["crash": "kill", "isolate": "partition"]
+    private static let synonyms = ["crash": "kill", "isolate": "partition", "cut": "partition"]
 
     /// Without the length.
     private var words: [String]
