@@ -55,6 +55,8 @@ final class PowerSupply: CallWatcher {
     let seed: UInt64
     /// The time between two requests that are staked while syncs are withheld.
     let stepNanoseconds: UInt64
+    /// The time after which the load gives a write up.
+    let timeoutNanoseconds: UInt64
     /// By member. Each has a lock of its own, since it may be copying a file.
     let ledgers: [Guarded<SyncLedger?>]
     private let syncTimes = Guarded(SyncTimes())
@@ -67,6 +69,7 @@ final class PowerSupply: CallWatcher {
         state = Guarded(State(random: SeededGenerator(seed: plan.seed)))
         seed = plan.seed
         stepNanoseconds = .milliseconds(110) + 2 * plan.paceOfSurroundings.nanoseconds
+        timeoutNanoseconds = plan.timeoutNanoseconds
         ledgers = (0..<plan.nodes).map { _ in Guarded(nil) }
         let losses = plan.faults.indices.filter { plan.faults[$0].form?.powerLoss != nil }
         plannedLosses = losses.count

@@ -84,7 +84,8 @@ struct SyncEvidence {
     /// Why those losses don't justify a pass; nil if they do, or if there were none.
     var gap: String? {
         guard lastingDoubt == nil, let openTest else { return lastingDoubt }
-        guard !isRepeated else { return "\(openTest), \(losses) losses of power weren't enough" }
+        let advice = needsBatch && !isCut ? "; if writes are slow, try a longer --timeout" : ""
+        guard !isRepeated else { return "\(openTest), \(losses) losses of power weren't enough\(advice)" }
         return "\(openTest), add more faults like '\(nextTime) power-off all for 1s'"
     }
 

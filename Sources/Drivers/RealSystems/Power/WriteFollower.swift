@@ -180,7 +180,7 @@ struct WriteFollower {
         var turns = turns(from: rotation)
         // A member may confirm a whole batch when it has synced only a part.
         if role.count > 1 { turns.syncsPerTurn = 1 }
-        let halfTime = patience(steps: 15)
+        let halfTime = Patience(nanoseconds: min(15 * power.stepNanoseconds, power.timeoutNanoseconds / 2)) { false }
         let patience = patience(steps: 30)
         var seen = 0
         var seenMarkers = 0
