@@ -174,11 +174,11 @@ struct SingleRun {
         let isNamed = partialOutage.map { $0.nanoseconds == hold.outage.nanoseconds } ?? true
         let outage = isNamed ? "that outage" : "the longest time without any service"
         let time = HumanUnits.duration(Double(hold.nanoseconds))
-        if hold.nanoseconds >= hold.outage.nanoseconds, let own = hold.outageOfLoss {
-            return " All of \(outage) came before the loss, while coordbench held syncs back. "
-                + "Service returned \(HumanUnits.duration(Double(own))) after the loss."
-        }
-        return " Of \(outage), \(time) came before the loss, while coordbench held syncs back."
+        let isWhole = hold.nanoseconds >= hold.outage.nanoseconds && hold.outageOfLoss != nil
+        let part = isWhole ? "All of \(outage)" : "Of \(outage), \(time)"
+        let own = hold.outageOfLoss.map { " Service returned \(HumanUnits.duration(Double($0))) after the loss." }
+        return " \(part) came before the loss, while coordbench held syncs back. The percentiles include that hold."
+            + (own ?? "")
     }
 
     var timeline: [Block] {
