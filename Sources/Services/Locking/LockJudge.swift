@@ -317,6 +317,10 @@ public struct LockJudge: HistoryJudge {
             records(of: holds, numbers, tokens: true, arrivals: nil, isLosable: true),
             claims: [.fencing, .losableHolds], deadline: deadline)
         findings.fencing.add(tokens)
+        // Two holders would explain such a token too.
+        if !findings.exclusion.isViolated, let stale = LateGrants.staleToken(in: lateHolds, beside: certainHolds) {
+            findings.fencing = findings.fencing.combined(with: .violated(stale))
+        }
         let resource = resource(numbers)
         // Without stale writes the verdict on the tokens stands.
         if resource.verdict.isViolated { findings.fencing = findings.fencing.combined(with: resource.verdict) }

@@ -60,6 +60,31 @@ struct LockJudgeTests {
         #expect(TokenCounter.verdict(of: holds) { $0 > 0 }.isUnknown)
     }
 
+    @Test(
+        "a grant that arrives after its lease must have a lower token than a successor that still holds the lock",
+        arguments: [(6, 1_100, false), (7, 1_100, true), (8, 1_100, true), (8, 1_600, false)]
+            as [(UInt64, UInt64, Bool)])
+    func lateGrant(token: UInt64, arrival: UInt64, isViolated: Bool) throws {
+        var judge = LockJudge(
+            options: WorkloadOptions(mix: try OperationMix(parsing: "acquire=1")),
+            promise: LockPromise(exclusion: .withinLeases, order: .any, isFenced: true))
+        let holds: [(owner: UInt32, token: UInt64, asked: UInt64, granted: UInt64, released: UInt64)] = [
+            (1, token, 0, arrival, arrival + 1), (2, 7, 1_000, 1_010, 1_500),
+        ]
+        for hold in holds {
+            judge.record(
+                client: 0, user: 0, note: .acquire(lock: 0, owner: hold.owner, leaseMilliseconds: 1_000),
+                completion: .answered(.granted(LockGrant(token: hold.token, arrival: 0, waitedMicroseconds: 0))),
+                sent: .milliseconds(hold.asked), received: .milliseconds(hold.granted))
+            judge.record(
+                client: 0, user: 0, note: .release(lock: 0, owner: hold.owner, token: hold.token),
+                completion: .answered(.released(hold.owner == 2)), sent: .milliseconds(hold.released),
+                received: .milliseconds(hold.released + 1))
+        }
+        let fencing = judge.verdicts(budgetNanoseconds: .seconds(10)).first { $0.property == "fencing" }
+        #expect(fencing?.verdict.isViolated == isViolated)
+    }
+
     /// A fault in a history, in a later piece than the records that it contradicts.
     enum Fault: CaseIterable { case none, token, arrival, overlap, staleWrite }
 
