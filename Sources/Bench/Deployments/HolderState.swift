@@ -4,5 +4,9 @@ package enum HolderState: Sendable {
     case relieved
     case allStopped, resumed
     /// The spare ones carry the requests of busy holders, and of rivals that race.
-    case sparesStarted, sparesStopped, sparesKilled
+    case sparesStarted, sparesKilled
+    case sparesStopped(count: Int)
+    case sparesResumed(count: Int)
+    /// Each stopped spare runs for a moment, in which it can begin work that is overdue.
+    case sparesNudged
 }

@@ -224,4 +224,14 @@ package final class ProcessGroup {
         return isAllowed
     }
 
+    /// Lets stopped processes run for a moment, and stops them again.
+    package func run(forNanoseconds time: UInt64) {
+        // A search for them takes longer than such a moment.
+        let known = processes
+        var pause = timespec(tv_sec: Int(time / 1_000_000_000), tv_nsec: Int(time % 1_000_000_000))
+        for process in known { kill(process, SIGCONT) }
+        nanosleep(&pause, nil)
+        for process in known { kill(process, SIGSTOP) }
+        send(SIGSTOP)
+    }
 }

@@ -72,8 +72,8 @@ package final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind 
         case .stopBusyHolders: for session in sessions(first: true) { session.stopBusyHolders() }
         case .abandonLastLocks: for session in sessions(first: true) { session.abandonLastLocks() }
         case .testLeases: for session in sessions(first: true) { session.testLeases() }
-        case .succeedLateHolder: for session in sessions(first: true) { session.succeedLateHolder() }
-        case .releaseLate: for session in sessions(first: true) { session.releaseLate() }
+        case .startIdleHolders: for session in sessions(first: true) { session.startIdleHolders() }
+        case .awaitRenewals: for session in sessions(first: true) { session.awaitRenewals() }
         case .startHoldersForPause: for session in sessions(first: true) { session.startHoldersForPause() }
         case .succeedPausedHolders: for session in sessions(first: true) { session.succeedPausedHolders() }
         case .challengeSuccessors: for session in sessions(first: true) { session.challengeSuccessors() }

@@ -18,8 +18,8 @@ package enum LoadOrder: Sendable, Codable {
     case stopBusyHolders
     case abandonLastLocks
     case testLeases
-    case succeedLateHolder
-    case releaseLate
+    case startIdleHolders
+    case awaitRenewals
     case startHoldersForPause
     case succeedPausedHolders
     case challengeSuccessors

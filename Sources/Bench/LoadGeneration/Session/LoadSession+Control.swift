@@ -72,9 +72,9 @@ extension LoadSession {
 
     /// Tests all that is still at stake.
     func settleAll(then done: @escaping () -> Void) {
-        guard let lateRelease, let pausedRequests else { return settleStakes(then: done) }
+        guard let lateRelease, let pausedHolders else { return settleStakes(then: done) }
         lateRelease.settle(at: MonotonicClock.now()) { [unowned self] in
-            pausedRequests.settle(at: MonotonicClock.now()) { [unowned self] in settleStakes(then: done) }
+            pausedHolders.settle(at: MonotonicClock.now()) { [unowned self] in settleStakes(then: done) }
         }
     }
 

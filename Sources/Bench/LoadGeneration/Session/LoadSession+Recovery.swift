@@ -70,55 +70,43 @@ extension LoadSession {
         }
     }
 
-    /// Lets successors take two of them, whose holders stand still.
-    package func succeedLateHolder() {
-        loop.perform { [self] in
-            lateRelease?.succeed(in: abandonedLocks?.overtaken ?? [])
-            awaitLateRelease()
-        }
-    }
-
-    /// Lets those holders release them.
-    package func releaseLate() {
-        loop.perform { [self] in
-            lateRelease?.releaseUnderSuccessors(at: MonotonicClock.now())
-            awaitLateRelease()
-        }
-    }
-
-    private func awaitLateRelease() {
-        guard let lateRelease else { return }
-        recovery.isRunning = true
-        lateRelease.settle(at: MonotonicClock.now()) { [unowned self] in visit([]) }
-    }
-
-    /// Starts the holders of the ``PausedRequests``. This test counts as over once they are at work.
+    /// Starts busy ``PausedHolders``. This test counts as over once they are at work.
     package func startHoldersForPause() {
-        testPausedRequests { $0.startHolders(lease: $1.leastLease, at: MonotonicClock.now(), then: $2) }
+        testPausedHolders { $0.startBusyHolders(lease: $1.leastLease, at: MonotonicClock.now(), then: $2) }
+    }
+
+    package func startIdleHolders() {
+        testPausedHolders { $0.startIdleHolders(lease: $1.leastLease, at: MonotonicClock.now(), then: $2) }
+    }
+
+    /// Waits until their renewals are overdue, and their leases still last. Libraries renew after at most two thirds.
+    package func awaitRenewals() {
+        testPausedHolders { [self] _, locks, done in
+            loop.alarms.set(at: MonotonicClock.now() + locks.leastLease / 10 * 7) { _ in done() }
+        }
     }
 
     package func succeedPausedHolders() {
-        testPausedRequests { $0.succeed(expiry: $1.expiry, at: MonotonicClock.now(), then: $2) }
+        testPausedHolders { $0.succeed(expiry: $1.expiry, at: MonotonicClock.now(), then: $2) }
     }
 
     package func challengeSuccessors() {
-        testPausedRequests { $0.settle(at: MonotonicClock.now(), then: $2) }
+        testPausedHolders { $0.settle(at: MonotonicClock.now(), then: $2) }
     }
 
-    private func testPausedRequests(
-        _ step: @escaping @Sendable (PausedRequests, AbandonedLocks, _ done: @escaping () -> Void) -> Void
+    private func testPausedHolders(
+        _ step: @escaping @Sendable (PausedHolders, AbandonedLocks, _ done: @escaping () -> Void) -> Void
     ) {
         loop.perform { [self] in
-            guard let pausedRequests, let abandonedLocks else { return }
+            guard let pausedHolders, let abandonedLocks else { return }
             recovery.isRunning = true
-            step(pausedRequests, abandonedLocks) { [unowned self] in visit([]) }
+            step(pausedHolders, abandonedLocks) { [unowned self] in visit([]) }
         }
     }
 
     var tallyOfLeases: AbandonedLockTally? {
         var tally = abandonedLocks?.tally
-        tally?.releasedLate = lateRelease?.successors ?? 0
-        tally?.takenInPause = pausedRequests?.takeovers ?? 0
+        tally?.takenInPause = pausedHolders?.takeovers ?? 0
         return tally
     }
 

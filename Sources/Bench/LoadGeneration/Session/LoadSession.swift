@@ -27,7 +27,7 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
     var stakes: (any Stakes)?
     /// Nil unless a fault pauses the holder of a user's own lock.
     var lateRelease: LateRelease?
-    var pausedRequests: PausedRequests?
+    var pausedHolders: PausedHolders?
     /// Nil unless a real system's leases are at stake.
     var abandonedLocks: AbandonedLocks?
     /// Nil unless the trial repeats faults while no lock is held.

@@ -144,7 +144,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         side = SideRequests(of: session) { [invoke] in invoke($0, $1, $2, $3) }
         if plan.delaysReleases {
             session.lateRelease = side?.makeLateRelease()
-            session.pausedRequests = side?.makePausedRequests()
+            session.pausedHolders = side?.makePausedHolders()
         }
         if plan.isQuietRepeat { session.lockProbe = side?.makeLockProbe() }
         if isThreatened { session.stakes = side?.makeStakes(promise: promise) }

@@ -64,6 +64,7 @@ final class AbandonedLocks {
             Lock(number: $0.number, leaseEnd: $1 + $0.lease, release: $0.release, kind: .halfDone, rival: $0.client))
     }
     private lazy var takeoverRace = TakeoverRace(requests)
+    private lazy var standingRival = StandingRival(lease: plan.workload.leaseNanoseconds, requests)
     private var contests = 0
     private var wonRaces = 0
     private var holders = 0
@@ -115,6 +116,7 @@ final class AbandonedLocks {
         hasLeadUp = true
         guard !plan.hasBusyHolders else {
             endSeries()
+            if HolderShifts(plan).hasStandingRival { standingRival.start() }
             return busyHolders.start(lease: briefLease)
         }
         let distances = plan.faults.filter { $0.threatensState || $0.awaitsHolder }.map {
@@ -185,7 +187,8 @@ final class AbandonedLocks {
     /// Abandons the last locks, which show whether leases from after the faults end. Calls back when all are taken.
     func abandonLast(at now: UInt64, then done: @escaping () -> Void) {
         busyHolders.stop()
-        wait(at: now, until: { [self] _ in busyHolders.haveLeftAll }) { [self] now in
+        standingRival.stop()
+        wait(at: now, until: { [self] _ in busyHolders.haveLeftAll && standingRival.hasEnded }) { [self] now in
             if !plan.hasBusyHolders { takeLast(at: now) }
             wait(at: now, until: { [self] _ in takings == 0 }) { _ in done() }
         }
@@ -274,11 +277,6 @@ final class AbandonedLocks {
         }
     }
 
-    /// The locks from after the load that have gone to a rival, and whose first holders don't know that.
-    var overtaken: [(lock: UInt16, client: Int, release: StakedLock.Release)] {
-        locks.filter { $0.kind < .early && $0.isFreed }.map { ($0.number, $0.rival, $0.release) }
-    }
-
     /// A rival keeps its client for as long as that can get a free lock.
     private func ask(for place: Int, as visitor: Int, since start: UInt64, then: @escaping (Bool, UInt64) -> Void) {
         let client = locks[place].rival
@@ -322,6 +320,7 @@ final class AbandonedLocks {
     /// Releases the locks that no rival has got, since the servers might keep them for ever.
     func close(at now: UInt64, then done: @escaping () -> Void) {
         isClosed = true
+        standingRival.stop()
         busyHolders.close(at: now)
         let held = locks.filter { !$0.isFreed }
         var left = held.count

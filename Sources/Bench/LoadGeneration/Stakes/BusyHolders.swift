@@ -61,10 +61,9 @@ final class BusyHolders {
             newLocksPerStart = plan.isDrill ? 12 : Self.mostLocks.inPassing
             nextUser = PlannedTrial.firstBusyUser
         case .pause:
-            // Each has a successor and a rival.
-            size = plan.isDrill ? 2 : PlannedTrial.usersOfPausedRequests.count / 2
+            size = 12
             newLocksPerStart = 0
-            nextUser = PlannedTrial.firstBusyUser + Self.mostLocks.inAll
+            nextUser = PlannedTrial.firstPausedUser
         }
         leastLease = plan.workload.leaseNanoseconds
         requests = requestsWithLease(leastLease)

@@ -88,9 +88,9 @@ final class SideRequests<ProvidedService: Service> {
 
     /// Nil if the service has no locks.
     @inline(never) @_semantics("optimize.sil.specialize.generic.never")
-    func makePausedRequests() -> PausedRequests? {
+    func makePausedHolders() -> PausedHolders? {
         guard let source = ProvidedService.Source.self as? any LockStakingSource.Type else { return nil }
-        return PausedRequests(session.plan) { [self] in lockRequests(from: source, lease: $0) }
+        return PausedHolders(session.plan) { [self] in lockRequests(from: source, lease: $0) }
     }
 
     /// Nil if the service has no locks.

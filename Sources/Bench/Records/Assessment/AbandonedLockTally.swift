@@ -16,9 +16,7 @@ package struct AbandonedLockTally: Sendable, Codable, Equatable {
     package var contested = 0
     /// How many have gone to one of several rivals that asked at the same moment.
     package var raced = 0
-    /// How many a successor held when their holders released them after all.
-    package var releasedLate = 0
-    /// How many further locks a successor held when their holders went on after a pause within a request.
+    /// How many further locks a successor held when their holders went on after a pause.
     package var takenInPause = 0
 
     package static let empty = AbandonedLockTally()

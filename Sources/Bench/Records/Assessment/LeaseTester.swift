@@ -4,15 +4,22 @@ package enum LeaseTester: Equatable {
     /// Each has the position among its kind.
     case racing(Int)
     case busy(Int)
+    /// Its process is to be stopped for longer than its lease.
+    case paused(Int)
+    case standingRival
 }
 
 extension PlannedTrial {
     /// Each test of leases has a range of numbers among the further users of a client.
-    package static let usersOfLateReleases = 448..<453
-    package static let usersOfPausedRequests = 456..<480
+    package static let usersOfLateRelease = 432..<435
+    package static let usersAfterPause = 440..<488
+    package static let standingHolder = 494
+    package static let standingRival = 495
     package static let firstRacingUser = 496
     package static let firstAbandoningUser = 512
     package static let firstBusyUser = 65_536
+    package static let firstPausedUser = 131_072
+    package static let firstIdleUser = 196_608
 
     /// The owner's number of one of a client's further users. The users of the load and of scripts have the lower ones.
     package func owner(ofFurtherUser user: Int, client: Int) -> Int { (inFlight + 1 + user) * clients + client }
@@ -23,10 +30,12 @@ extension PlannedTrial {
     /// Nil for all other users.
     package func leaseTester(owner: Int) -> LeaseTester? {
         switch furtherUser(owner: owner) {
-        case ..<Self.firstRacingUser: nil
+        case ..<Self.standingRival: nil
+        case Self.standingRival: .standingRival
         case let user where user < Self.firstAbandoningUser: .racing(user - Self.firstRacingUser)
         case ..<Self.firstBusyUser: .abandoning
-        case let user: .busy(user - Self.firstBusyUser)
+        case let user where user < Self.firstPausedUser: .busy(user - Self.firstBusyUser)
+        case let user: .paused(user - Self.firstPausedUser)
         }
     }
 }

@@ -50,18 +50,20 @@ struct ViolationStory {
     /// Says what the further users among the events were testing; nil if there are none.
     private var hintOnFurtherUsers: String? {
         let plan = record.plan
-        let owners = events.compactMap { $0.actor.wholeMatch(of: /c(?:lient )?(\d+)/).flatMap { Int($0.1) } }
-        let users = owners.map(plan.furtherUser).filter { $0 >= 0 }
+        let clients = events.compactMap { $0.actor.wholeMatch(of: /c(\d+)/).flatMap { Int($0.1) } }
+        // See `ClientNaming`.
+        let users = clients.map { plan.furtherUser(owner: $0 + plan.clients * plan.inFlight) }.filter { $0 >= 0 }
         guard plan.family == .locks, !users.isEmpty else { return nil }
-        let further = "Clients from c\(plan.clients * plan.inFlight) on are further ones"
-        if users.contains(where: PlannedTrial.usersOfPausedRequests.contains) {
-            return "\(further). After the load, they took this lock over from one that was paused within a request. "
-                + "Does the library check the owner and release in two steps? "
+        let further = "Clients from c\(plan.clients) on are coordbench's own testers."
+        if users.contains(where: PlannedTrial.usersAfterPause.contains) {
+            return "After the load, coordbench paused an earlier holder of this lock until its lease had ended. "
+                + "Does the library take two steps to acquire, renew or release, or ignore the owner? \(further) "
         }
-        if users.contains(where: PlannedTrial.usersOfLateReleases.contains) {
-            return "\(further). They took this lock over from one that went on after its lease, and released late. "
+        if users.contains(where: PlannedTrial.usersOfLateRelease.contains) {
+            return "An earlier holder released this lock after its lease. A release must check the owner. \(further) "
         }
-        return "\(further), which test locks around faults. "
+        guard users.contains(PlannedTrial.standingRival) else { return "\(further) " }
+        return "A rival asked for this lock throughout the fault. A failed request must not free it. \(further) "
     }
 
     var command: String { ReproduceCommand.text(of: record.plan) }

@@ -17,6 +17,10 @@ class Pending {
 
     let hub: ClientHub
     let started: UInt64
+    /// When its timeout has last begun.
+    var watchedSince: UInt64
+    /// Until then its timeout begins anew, because its adapter is stopped on purpose.
+    var patientUntil: UInt64 = 0
     private(set) var isOver = false
     /// The connection on which an answer is awaited. It is given up at the deadline.
     var connection: Connection?
@@ -41,6 +45,7 @@ class Pending {
     init(_ hub: ClientHub, started: UInt64) {
         self.hub = hub
         self.started = started
+        watchedSince = started
     }
 
     /// Ends the work, and returns whether it was still under way.

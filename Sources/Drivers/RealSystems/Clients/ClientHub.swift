@@ -97,12 +97,20 @@ final class ClientHub: @unchecked Sendable {  // confined to the loop
     }
 
     private func nextDeadline() -> UInt64 {
-        min(timers.elements.first?.due ?? .max, oldest().map { $0.started + timeout } ?? .max)
+        min(timers.elements.first?.due ?? .max, oldest().map { $0.watchedSince + timeout } ?? .max)
     }
 
     private func fire(at now: UInt64) {
         while timers.elements.first?.due ?? .max <= now { timers.popFirst()?.body() }
-        while let work = oldest(), work.started + timeout <= now { work.expire() }
+        while let work = oldest(), work.watchedSince + timeout <= now {
+            guard now < work.patientUntil else {
+                work.expire()
+                continue
+            }
+            watched[firstWatched] = nil
+            work.watchedSince = now
+            watch(work)
+        }
     }
 
     /// Closes all connections. No work completes afterwards.

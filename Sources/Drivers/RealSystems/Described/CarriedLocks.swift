@@ -47,6 +47,7 @@ final class CarriedLocks {
             if let tester = servers.request.plan.leaseTester(owner: Int(user)) {
                 request.holder = servers.adapters.value?.holders?.place(of: tester, client: carrier.seat.number)
             }
+            outlastPause(call, of: user)
             // A library may renew such a lock for ever.
             call.onLateEffect = { [hub = call.hub, weak self, request] token, node in
                 self?.abandon(Self.release(of: request, token: token, at: node), hub, isHeld: true)
@@ -64,6 +65,7 @@ final class CarriedLocks {
             guard deaths == carrier.seat.deaths else {
                 return call.fail(.unknown(.disconnected, "the holder was killed"))
             }
+            outlastPause(call, of: user)
             for earlier in withheld.removeValue(forKey: user) ?? [] { abandon(earlier, call.hub, isHeld: true) }
             if withhold(request, for: user) {
                 // Beginning anew would send the withheld copy too, which may make the server deny this one.
@@ -74,6 +76,13 @@ final class CarriedLocks {
             release(request, for: user, call)
         default: call.fail(.notDone(.rejected, "only acquire and release are possible"))
         }
+    }
+
+    /// The judge must see the token that a paused holder gets.
+    private func outlastPause(_ call: Call<LockResult>, of user: UInt32) {
+        let plan = servers.request.plan
+        guard case .paused? = plan.leaseTester(owner: Int(user)) else { return }
+        call.patientUntil = call.started + plan.patienceWithAbandonedLocks
     }
 
     private func release(_ request: Request, for user: UInt32, _ call: Call<LockResult>) {

@@ -11,6 +11,8 @@ import Records
 final class HolderAdapters: @unchecked Sendable {  // only the trial's thread uses the processes
     /// How long the other spares may take once one is ready. That of a dead node may never be.
     private static let graceNanoseconds = UInt64.seconds(1)
+    /// Libraries differ in how soon they send a request.
+    private static let nudges: [UInt64] = [100, 200, 400, 700, 1_200, 2_500].map(UInt64.microseconds)
 
     private let shifts: HolderShifts
     private let network: MessageNetwork
@@ -57,8 +59,11 @@ final class HolderAdapters: @unchecked Sendable {  // only the trial's thread us
             return places.isEmpty ? nil : places.lowerBound + client % places.count
         // A race needs two processes.
         case .racing(let user) where shifts.spares == 1 && user.isMultiple(of: 2): return nil
-        case .racing(let user), .busy(let user):
-            let places = readySpares.value
+        // An adapter may serve one request at a time, so this user has one of its own.
+        case .standingRival: return readySpares.value.last
+        case .racing(let user), .busy(let user), .paused(let user):
+            var places = readySpares.value
+            if shifts.hasStandingRival, places.count > 1 { places.removeLast() }
             return places.isEmpty ? nil : places[user % places.count]
         }
     }
@@ -71,7 +76,9 @@ final class HolderAdapters: @unchecked Sendable {  // only the trial's thread us
         case .allStopped: send(shifts.areKilled ? SIGKILL : SIGSTOP, to: ofShifts)
         case .resumed: send(SIGCONT, to: ofShifts.lowerBound..<ofSpares.upperBound)
         case .sparesStarted: try startSpares(within: patience)
-        case .sparesStopped: send(SIGSTOP, to: ofSpares)
+        case .sparesStopped(let count): send(SIGSTOP, to: readySpares.value.prefix(count))
+        case .sparesResumed(let count): send(SIGCONT, to: readySpares.value.prefix(count))
+        case .sparesNudged: nudgeSpares()
         case .sparesKilled: killSpares()
         }
     }
@@ -116,12 +123,16 @@ final class HolderAdapters: @unchecked Sendable {  // only the trial's thread us
         if readySpares.value.isEmpty { throw failure(at: ofSpares.lowerBound) }
     }
 
+    private func nudgeSpares() {
+        for (place, time) in zip(readySpares.value, Self.nudges) { groups[place]?.run(forNanoseconds: time) }
+    }
+
     private func killSpares() {
         send(SIGKILL, to: ofSpares)
         for place in ofSpares { groups[place] = nil }
     }
 
-    private func send(_ signal: Int32, to places: Range<Int>) {
+    private func send(_ signal: Int32, to places: some Sequence<Int>) {
         for place in places { groups[place]?.send(signal) }
     }
 

@@ -176,11 +176,12 @@ struct AbandonedLockTests {
     func users() throws {
         let plan = try plan()
         let owner = { plan.owner(ofFurtherUser: $0, client: plan.clients - 1) }
-        #expect(AbandonedLocks.secondRivals.upperBound <= PlannedTrial.usersOfLateReleases.lowerBound)
-        #expect(plan.leaseTester(owner: owner(PlannedTrial.usersOfPausedRequests.upperBound - 1)) == nil)
+        #expect(AbandonedLocks.secondRivals.upperBound <= PlannedTrial.usersOfLateRelease.lowerBound)
+        #expect(plan.leaseTester(owner: owner(PlannedTrial.usersAfterPause.upperBound - 1)) == nil)
         #expect(plan.leaseTester(owner: owner(PlannedTrial.firstRacingUser + 3)) == .racing(3))
         #expect(plan.leaseTester(owner: owner(PlannedTrial.firstAbandoningUser)) == .abandoning)
         #expect(plan.leaseTester(owner: owner(PlannedTrial.firstBusyUser)) == .busy(0))
+        #expect(plan.leaseTester(owner: owner(PlannedTrial.firstPausedUser)) == .paused(0))
     }
 
     @Test("a command that strikes late meets a running lease, and the locks are bounded")

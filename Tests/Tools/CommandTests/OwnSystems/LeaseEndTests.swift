@@ -106,7 +106,7 @@ struct LeaseEndTests {
     func racyTakeover() async throws {
         let (record, text) = try await run(
             way: "racy", client: Self.requests(lease: "$LEASE_MS"), nodes: 1, flags: "--fault '1s kill holder'")
-        #expect(record.verdict.isViolated && text.contains("are further ones"), "\(text)")
+        #expect(record.verdict.isViolated && text.contains("own testers"), "\(text)")
     }
 
     @Test("the requests of a killed holder's further users end too", .enabled(if: Tier.isAll))
@@ -130,6 +130,13 @@ struct LeaseEndTests {
     func checkedRelease(fault: String) async throws {
         let (record, text) = try await run(
             way: "checking", client: Self.renewing, nodes: 1, flags: "--fault '\(fault)'")
+        #expect(record.verdict.isViolated && text.contains("two steps"), "\(text)")
+    }
+
+    @Test("so is a renewal that does", .enabled(if: Tier.isAll))
+    func checkedRenewal() async throws {
+        let (record, text) = try await run(
+            way: "overwriting", client: Self.renewing, nodes: 1, flags: "--fault '1s pause holder for 2s'")
         #expect(record.verdict.isViolated && text.contains("two steps"), "\(text)")
     }
 

@@ -2,6 +2,7 @@
 
 If $WAY is `late`, the first request waits for 1.5 s. If it is `steps`, a lock gets its lease from a second request.
 If it is `checking`, a release asks who holds the lock, and then frees it whoever does.
+If it is `overwriting`, each renewal asks that, and then takes the lock whoever holds it.
 """
 
 import http.client
@@ -14,15 +15,30 @@ from small_adapter import answer, requests
 
 heartbeat = Path(f"heartbeat-{os.getpid()}")
 heartbeat.touch()
+held = {}
 
 
 def renew():
     while True:
         time.sleep(0.1)
         heartbeat.touch()
+        for request, due in list(held.values()):
+            if time.monotonic() > due and not put(request, "mine") and request["owner"] in held:
+                put(request, f"={request['lease_ms']}")
+                keep(request)
+
+
+def keep(request):
+    held[request["owner"]] = (request, time.monotonic() + request["lease_ms"] / 3000)
 
 
 def ask(request):
+    held.pop(request["owner"], None)
+    if request["type"] == "acquire" and os.environ["WAY"] == "overwriting":
+        refusal = put(request, request["lease_ms"])
+        if not refusal:
+            keep(request)
+        return refusal
     if request["type"] == "release" and os.environ["WAY"] == "checking":
         return put(request, "mine") or put(request, "0")
     if request["type"] == "release":

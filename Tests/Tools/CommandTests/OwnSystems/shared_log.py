@@ -23,7 +23,8 @@ $WAY says what a restarted node lacks of the rows that it had applied:
 - slow: nothing, but each node takes 50 ms for a request.
 
 A lease is a number of milliseconds, `none`, or `heartbeat-ID` for 3 s from that file's latest change.
-`+` before a number gives the holder's lock that lease. `mine` asks whether the sender holds the lock.
+`+` before a number gives the holder's lock that lease, and `=` takes the lock from any holder.
+`mine` asks whether the sender holds the lock.
 """
 
 import fcntl
@@ -123,6 +124,8 @@ def take_or_release(key, owner, lease_ms):
     holder, end = data.get(key) or (None, 0)
     if lease_ms == "0":
         return ({key: None}, (200, "")) if holder == owner or way in ("careless", "checking") else ({}, (409, ""))
+    if lease_ms.startswith("="):
+        return {key: (owner, time.time() + int(lease_ms[1:]) / 1000)}, (200, "")
     if lease_ms == "mine":
         return {}, (200 if holder == owner else 409, "")
     if lease_ms.startswith("+"):

@@ -6,13 +6,15 @@ import Tier
 @testable import Records
 
 @Suite("A library that is paused within its requests", .takingTurns)
-struct PausedRequestTests {
+struct PausedHolderTests {
     enum Release: CaseIterable {
         case atomic
         /// It reads the owner, and deletes the lock in a second step.
         case twoSteps
         /// A stopped release blocks all other requests, as a database's write lock does.
         case blocking
+        /// It frees the lock of any holder.
+        case careless
     }
 
     /// A lock server in virtual time. The releases of busy holders take a millisecond, and wait while they are paused.
@@ -20,6 +22,8 @@ struct PausedRequestTests {
         let kind: Release
         var now: UInt64 = 0
         var isPaused = false
+        /// Whether the standing rival's next request fails, and frees the lock.
+        var dropsLock = false
         var holds: [UInt16: (user: Int, end: UInt64)] = [:]
         var hasTwoHolders = false
         /// Until when each lock's latest holder can be sure of it.
@@ -41,6 +45,11 @@ struct PausedRequestTests {
         private func acquire(
             _ lock: UInt16, lease: UInt64, as user: Int, _ then: @escaping (StakedLock.Release?, UInt64) -> Void
         ) {
+            if dropsLock, user == PlannedTrial.standingRival {
+                dropsLock = false
+                holds[lock] = nil
+                return alarms.append((now, { then(nil, $0) }))
+            }
             guard holds[lock]?.end ?? 0 <= now, !(isPaused && kind == .blocking) else {
                 return alarms.append((now + .milliseconds(10), { then(nil, $0) }))
             }
@@ -60,7 +69,8 @@ struct PausedRequestTests {
                 guard !isPaused || user < PlannedTrial.firstBusyUser else {
                     return finishRelease(of: lock, as: user, wasOwner: wasOwner, then: done)
                 }
-                if kind == .twoSteps ? wasOwner : holds[lock]?.user == user { holds[lock] = nil }
+                let isOwner = kind == .twoSteps ? wasOwner : holds[lock]?.user == user
+                if isOwner || kind == .careless { holds[lock] = nil }
                 done(now)
             }
             alarms.append((now + .milliseconds(1), step))
@@ -89,9 +99,9 @@ struct PausedRequestTests {
     func release(kind: Release) throws {
         let plan = try RecordExamples.plan()
         let server = Server(kind)
-        let test = PausedRequests(plan, requestsWithLease: server.requests)
+        let test = PausedHolders(plan, requestsWithLease: server.requests)
         let lease = UInt64.milliseconds(200)
-        #expect(server.run { test.startHolders(lease: lease, at: server.now, then: $0) })
+        #expect(server.run { test.startBusyHolders(lease: lease, at: server.now, then: $0) })
         server.pass(.microseconds(500))
         server.isPaused = true
         #expect(server.run { test.succeed(expiry: lease, at: server.now, then: $0) })
@@ -99,8 +109,37 @@ struct PausedRequestTests {
         // A rival's single attempt must come after the rest of the release.
         server.pass(.milliseconds(2))
         #expect(server.run { test.settle(at: server.now, then: $0) })
-        #expect(server.hasTwoHolders == (kind == .twoSteps))
+        #expect(server.hasTwoHolders == [.twoSteps, .careless].contains(kind))
         #expect(test.takeovers == (kind == .blocking ? 0 : 12))
         #expect(server.holds.isEmpty)
+    }
+
+    @Test("idle holders release under their successors", arguments: [Release.atomic, .careless])
+    func lateRelease(kind: Release) throws {
+        let server = Server(kind)
+        let test = PausedHolders(try RecordExamples.plan(), requestsWithLease: server.requests)
+        let lease = UInt64.milliseconds(200)
+        #expect(server.run { test.startIdleHolders(lease: lease, at: server.now, then: $0) })
+        server.isPaused = true
+        #expect(server.run { test.succeed(expiry: lease, at: server.now, then: $0) })
+        server.isPaused = false
+        server.pass(.milliseconds(2))
+        #expect(server.run { test.settle(at: server.now, then: $0) })
+        #expect(server.hasTwoHolders == (kind == .careless))
+        #expect(test.takeovers == 24 && server.holds.isEmpty)
+    }
+
+    @Test("a standing rival gets the lock that its failed request has freed", arguments: [false, true])
+    func standingRival(dropsLock: Bool) {
+        let server = Server(.atomic)
+        let rival = StandingRival(lease: .seconds(1), server.requests(lease: .seconds(1)))
+        rival.start()
+        server.pass(.milliseconds(1_500))
+        server.dropsLock = dropsLock
+        server.pass(.milliseconds(200))
+        #expect(server.hasTwoHolders == dropsLock)
+        rival.stop()
+        server.pass(.milliseconds(100))
+        #expect(rival.hasEnded && server.holds.isEmpty)
     }
 }

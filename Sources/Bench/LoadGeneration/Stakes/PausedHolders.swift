@@ -1,0 +1,149 @@
+import ProtocolKit
+import Records
+
+/// Takes locks over while their holders' library stands still, and lets rivals ask when it runs again.
+///
+/// A release or a renewal may ignore the owner, or check it in a step of its own. The judge then sees two holders.
+final class PausedHolders {
+    private struct Lock {
+        let number: UInt16
+        let client: Int
+        /// Nil once it has been sent.
+        var release: StakedLock.Release?
+        var successor: (since: UInt64, release: StakedLock.Release)?
+    }
+
+    /// The time that a resumed library gets for an overdue renewal.
+    private static let renewalNanoseconds = UInt64.milliseconds(100)
+    private static let retryNanoseconds = UInt64.milliseconds(20)
+    private static let lookNanoseconds = UInt64.milliseconds(5)
+    /// Each lock has a successor and a rival.
+    private static let mostLocks = PlannedTrial.usersAfterPause.count / 2
+
+    private let plan: PlannedTrial
+    private let requests: StakedLock.Requests
+    private let requestsWithLease: (UInt64) -> StakedLock.Requests
+    private let succession: Succession
+    private lazy var busyHolders = BusyHolders(plan, for: .pause, requestsWithLease: requestsWithLease) {
+        [weak self] lock, _ in
+        self?.locks.append(Lock(number: lock.number, client: lock.client))
+    }
+    private var locks: [Lock] = []
+    private var idleHolders = 0
+    /// The lease of the holders.
+    private var lease: UInt64 = 0
+    /// Nil while the library runs.
+    private var pauseStart: UInt64?
+    /// How many locks were held when their library stopped, and by a successor when it ran again.
+    private(set) var takeovers = 0
+
+    init(_ plan: PlannedTrial, requestsWithLease: @escaping (UInt64) -> StakedLock.Requests) {
+        self.plan = plan
+        self.requestsWithLease = requestsWithLease
+        requests = requestsWithLease(plan.workload.leaseNanoseconds)
+        succession = Succession(requests)
+    }
+
+    // MARK: Before the pause
+
+    /// Starts ``BusyHolders``. Calls back when they are at work, or have had the time for it.
+    func startBusyHolders(lease: UInt64, at now: UInt64, then done: @escaping () -> Void) {
+        self.lease = lease
+        locks = []
+        busyHolders.start(lease: lease)
+        wait(at: now, until: now + plan.pace.timeout(.seconds(5)), for: { self.busyHolders.areAtWork }, then: done)
+    }
+
+    /// Starts holders that keep their locks until after the pause. Calls back when they have them.
+    func startIdleHolders(lease: UInt64, at now: UInt64, then done: @escaping () -> Void) {
+        self.lease = lease
+        locks = []
+        var open = Self.mostLocks
+        var isLate = false
+        for client in 0..<Self.mostLocks {
+            let number = requests.newLock()
+            idleHolders += 1
+            let user = PlannedTrial.firstIdleUser + idleHolders
+            requestsWithLease(lease).acquire(number, user, client) { [self] release, _ in
+                open -= 1
+                guard let release else { return }
+                if isLate {
+                    release { _ in }
+                } else {
+                    locks.append(Lock(number: number, client: client, release: release))
+                }
+            }
+        }
+        wait(at: now, until: now + plan.pace.timeout(.seconds(5)), for: { open == 0 }) {
+            isLate = true
+            done()
+        }
+    }
+
+    // MARK: During the pause
+
+    /// Calls back when each lock has a successor, or has had the time for it.
+    ///
+    /// A stopped request may block others, as with a database's row lock. That is no defect.
+    ///
+    /// - Parameter expiry: how long the servers have been seen to keep a lock whose holder stands still.
+    func succeed(expiry: UInt64, at now: UInt64, then done: @escaping () -> Void) {
+        busyHolders.close(at: now)
+        pauseStart = now
+        for place in locks.indices { take(place) }
+        let end = now + expiry + min(plan.workload.leaseNanoseconds / 2, .seconds(2))
+        wait(at: now, until: end, for: { self.succession.isIdle }) { [self] in
+            // These wait at their adapters, and come before the library notices its loss.
+            for place in locks.indices where locks[place].client >= Self.mostLocks / 4 * 3 {
+                locks[place].release.take()? { _ in }
+            }
+            done()
+        }
+    }
+
+    private func successor(at place: Int) -> Int { PlannedTrial.usersAfterPause.lowerBound + 2 * place }
+
+    private func take(_ place: Int) {
+        guard pauseStart != nil else { return }
+        succession.acquire(locks[place].number, as: successor(at: place), by: locks[place].client) {
+            [self] release, now in
+            guard let release else {
+                return succession.perform(at: now + Self.retryNanoseconds) { self.take(place) }
+            }
+            guard pauseStart != nil else { return challenge(place, heldUntil: release, at: now) }
+            locks[place].successor = (now, release)
+        }
+    }
+
+    // MARK: After the pause
+
+    /// Lets the holders release and the rivals ask. Calls back when no lock is held.
+    func settle(at now: UInt64, then done: @escaping () -> Void) {
+        busyHolders.close(at: now)
+        let start = pauseStart.take() ?? now
+        for place in locks.indices {
+            if let late = locks[place].release.take() {
+                succession.perform(at: now + Self.renewalNanoseconds) { late { _ in } }
+            }
+            guard let successor = locks[place].successor.take() else { continue }
+            // A lock that was free at once shows nothing.
+            let hasWaited = successor.since > start + lease / 8
+            if hasWaited, now < successor.since + plan.workload.leaseNanoseconds { takeovers += 1 }
+            challenge(place, heldUntil: successor.release, at: now)
+        }
+        succession.settle(at: now, then: done)
+    }
+
+    private func challenge(_ place: Int, heldUntil release: @escaping StakedLock.Release, at now: UInt64) {
+        let end = now + Self.renewalNanoseconds + min(plan.workload.leaseNanoseconds / 2, .milliseconds(500))
+        let lock = locks[place]
+        succession.challenge(lock.number, of: release, until: end, as: successor(at: place) + 1, by: lock.client + 1)
+    }
+
+    private func wait(
+        at now: UInt64, until end: UInt64, for isOver: @escaping () -> Bool, then done: @escaping () -> Void
+    ) {
+        guard now < end, !isOver() else { return done() }
+        requests.setAlarm(now + Self.lookNanoseconds) { self.wait(at: $0, until: end, for: isOver, then: done) }
+    }
+}
