@@ -25,6 +25,8 @@ package struct TrialEnvironment: Sendable {
     package var hidesNodeOutput = false
     /// Whether the trials are the rounds of a search, which needs many of them.
     package var isSearch = false
+    /// Whether an earlier trial has found that the system's library survives kills and pauses within its requests.
+    package var hasTestedLibrary = false
     /// The command that starts the server of an external trial; nil if the server already runs.
     package var server: ServerCommand?
     /// Where the history is to be written; nil if it isn't.

@@ -42,8 +42,10 @@ extension ClusterTrial {
         if !setHolders(.allStopped) || plan.hasBusyHolders { seen.load?.failureOfHolders = failureOfHolders }
         load.awaitTest(.testLeases, environment.interruption)
         guard let tally = load.status().abandonedLocks else { return }
-        if !tally.hasHeldLock, !plan.hasBusyHolders { untested = testFurther(after: tally) }
-        if !environment.interruption.isRequested { seen.load?.abandonedLocks = tally }
+        let gap = tally.hasHeldLock || plan.hasBusyHolders ? nil : testFurther(after: tally)
+        guard !environment.interruption.isRequested else { return }
+        seen.load?.abandonedLocks = tally
+        untested = gap
     }
 
     /// Returns the first test that has found no chance to show a defect; nil if all have.
@@ -58,7 +60,10 @@ extension ClusterTrial {
 
     /// In a search, only every fourth round does.
     private var killsBusyHolders: Bool {
-        !plan.hasBusyHolders && deployment.abilities.setHolders != nil && (!environment.isSearch || plan.seed % 4 == 0)
+        guard !plan.hasBusyHolders, deployment.abilities.setHolders != nil, !environment.hasTestedLibrary else {
+            return false
+        }
+        return !environment.isSearch || plan.seed % 4 == 0
     }
 
     /// Kills a library in the middle of its requests. New processes are left for the rivals that race.

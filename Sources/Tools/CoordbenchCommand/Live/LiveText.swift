@@ -29,7 +29,9 @@ enum LiveText {
     static func line(of moment: LiveMoment, width: Int) -> String {
         let window = moment.trial.windowNanoseconds
         // Further losses of power follow the window, and their number isn't known. A lease may have to run out.
-        let testsRecovery = moment.trial.losesPower || moment.trial.stakesLocks || moment.trial.testsRealRecovery
+        let strikesOwnSystem = moment.trial.isFromFile && !moment.trial.faults.isEmpty
+        let testsRecovery =
+            moment.trial.losesPower || moment.trial.stakesLocks || moment.trial.testsRealRecovery || strikesOwnSystem
         let isOpenEnded = moment.progress?.stage == .judging && testsRecovery
         var parts: [Part] = []
         if let progress = moment.progress {

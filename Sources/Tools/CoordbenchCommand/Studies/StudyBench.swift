@@ -57,6 +57,9 @@ final class StudyBench {
         trial.number = records.count + 1
         activity.set("trial \(trial.number)\(mostTrials.map { " of at most \($0)" } ?? ""): \(label)")
         defer { activity.set(nil) }
+        scheduler.environment.hasTestedLibrary = records.contains {
+            $0.plan.variant == trial.variant && $0.plan.delaysReleases && $0.verdict.isCorrect && $0.untested == nil
+        }
         do {
             guard let record = try scheduler.record(of: scheduler.member(trial)), !record.isInterrupted else {
                 return nil

@@ -103,7 +103,8 @@ struct LibraryTests {
         arguments: Tier.sample(1, of: ["spare-route", "spare-socket", "direct"]))
     func bypass(way: String) async throws {
         let run = try await OwnSystem.run(
-            file("lock", "exclusive", way: way).replacing("--save", with: "--unixsocket socket --save"),
+            file("lock", "exclusive", way: way).replacing("--save", with: "--unixsocket socket --save")
+                + "leases: false\n",
             "--clients 2 --think 20ms --duration 1s --warm-up 0s --timeout 5s --fault '100ms partition c0|rest'")
         let failure = run.records.first?.faults.first?.failure
         #expect(failure?.contains("$ADDRESSES") == true, "\(run.result.testDescription)")
