@@ -16,10 +16,16 @@ enum TokenCounter {
         // A counter for each lock begins low, so its first token exceeds no earlier one.
         var grownLocks = 0
         var highest: LockHoldRecord?
+        // A clock gives equal tokens at any time. A counter does so only after it has been set back.
+        var tokens: Set<UInt64> = []
+        var hasRepeat = false
         for hold in holds.sorted(by: { $0.requested < $1.requested }) {
             while let earlier = coming.first, earlier.granted < hold.requested {
                 coming.removeFirst()
-                if earlier.token >= highest?.token ?? 0 { highest = earlier }
+                if !tokens.insert(earlier.token).inserted { hasRepeat = true }
+                guard highest.map({ earlier.token > $0.token }) ?? true else { continue }
+                guard !hasRepeat else { return .correct }
+                highest = earlier
             }
             let isNew = isStaked(hold.lock) && stakedLocks.insert(hold.lock).inserted
             guard let highest else { continue }

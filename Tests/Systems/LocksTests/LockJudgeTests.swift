@@ -47,6 +47,17 @@ struct LockJudgeTests {
         #expect(TokenCounter.verdict(of: holds) { _ in true }.isCorrect)
     }
 
+    @Test("tokens from a clock, which concurrent grants share, are no counter")
+    func clockTokens() {
+        let grants: [(requested: UInt64, token: UInt64)] = [(0, 7), (0, 7), (10, 8), (20, 9), (30, 10), (32, 10)]
+        let holds = grants.enumerated().map { place, grant in
+            LockHoldRecord(
+                requested: grant.requested, granted: grant.requested + 1, released: grant.requested + 2,
+                token: grant.token, arrival: 0, lock: UInt32(place), user: 0, client: 0, isShared: false)
+        }
+        #expect(TokenCounter.verdict(of: holds) { $0 > 1 }.isCorrect)
+    }
+
     @Test("a token that is repeated for a request from before the crash doesn't hide a shared counter")
     func repeatedToken() {
         let grants: [(requested: UInt64, granted: UInt64, token: UInt64)] = [
