@@ -22,6 +22,8 @@ struct QuietRepeat {
 
     var plan: PlannedTrial
     let span: Span
+    /// How long no lock is held before the first fault. A server may clear the records of released locks away by then.
+    var idleNanoseconds: UInt64 = 0
 
     init(of trial: PlannedTrial, _ span: Span) {
         // One restart may drop what the next one needs.
@@ -49,7 +51,9 @@ struct QuietRepeat {
         let needed = all(of: trial, isProbed: seen.commandOutage != nil).filter {
             $0.span == .throughout || seen.furtherLosses.isEmpty
         }
-        guard isSearch else { return needed }
+        var idle = QuietRepeat(of: trial, .eachFault)
+        idle.idleNanoseconds = .seconds(3)
+        guard isSearch else { return needed + (trial.isDrill ? [] : [idle]) }
         return trial.seed % 8 == 0 ? needed.suffix(1) : Array(needed.prefix(1))
     }
 

@@ -75,6 +75,8 @@ final class QuietUsers {
         // A counter that is only one too low gives this lock its token again.
         guard isFirst || load.status().isServing else { return }
         probe.insist(until: MonotonicClock.now() + max(longest, Self.grantNanoseconds.last))
+        let idleness = interruption.patience(nanoseconds: isFirst ? quiet.idleNanoseconds : 0)
+        while !idleness.isOver { Pause.milliseconds(10) }
     }
 
     func note(_ fault: Fault?) {

@@ -69,8 +69,8 @@ struct UnfinishedWriteTests {
             "--think 50ms --warm-up 0s --timeout 20s --lease 4s --fault 'served+200ms kill 0 for 10ms'")
         #expect(run.result.status == (way == "sound" ? 0 : 4), "\(run.result.testDescription)")
         guard way == "sound" else { return }
-        // One crash for the counter, one under busy holders, and at least one series of eight.
-        let crashes = Array(repeatElement(["kill 0", "restart 0"], count: 10).joined())
+        // Two crashes for the counter, one under busy holders, and at least one series of eight.
+        let crashes = Array(repeatElement(["kill 0", "restart 0"], count: 11).joined())
         #expect(run.records.first?.laterFaults?.map(\.fault).starts(with: crashes) == true)
     }
 
