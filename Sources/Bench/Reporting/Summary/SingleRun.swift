@@ -176,7 +176,7 @@ struct SingleRun {
         let time = HumanUnits.duration(Double(hold.nanoseconds))
         let isWhole = hold.nanoseconds >= hold.outage.nanoseconds && hold.outageOfLoss != nil
         let part = isWhole ? "All of \(outage)" : "Of \(outage), \(time)"
-        let own = hold.outageOfLoss.map { " Service returned \(HumanUnits.duration(Double($0))) after the loss." }
+        let own = hold.outageOfLoss.map { " Full service returned \(HumanUnits.duration(Double($0))) after the loss." }
         return " \(part) came before the loss, while coordbench held syncs back. The percentiles include that hold."
             + (own ?? "")
     }
