@@ -73,7 +73,8 @@ package final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind 
         case .abandonLastLocks: for session in sessions(first: true) { session.abandonLastLocks() }
         case .testLeases: for session in sessions(first: true) { session.testLeases() }
         case .startIdleHolders: for session in sessions(first: true) { session.startIdleHolders() }
-        case .awaitRenewals: for session in sessions(first: true) { session.awaitRenewals() }
+        case .awaitRenewals(let percent):
+            for session in sessions(first: true) { session.awaitRenewals(percent: percent) }
         case .startHoldersForPause: for session in sessions(first: true) { session.startHoldersForPause() }
         case .succeedPausedHolders: for session in sessions(first: true) { session.succeedPausedHolders() }
         case .challengeSuccessors: for session in sessions(first: true) { session.challengeSuccessors() }

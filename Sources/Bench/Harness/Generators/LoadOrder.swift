@@ -19,7 +19,7 @@ package enum LoadOrder: Sendable, Codable {
     case abandonLastLocks
     case testLeases
     case startIdleHolders
-    case awaitRenewals
+    case awaitRenewals(percent: UInt64)
     case startHoldersForPause
     case succeedPausedHolders
     case challengeSuccessors

@@ -33,7 +33,7 @@ extension ClusterTrial {
         // Otherwise the row has no pass.
         guard seen.awaitedKinds.isEmpty, seen.load?.lacksLaterService == false else { return }
         guard seen.load?.isShortOfNodes == false || load.status().isServing else {
-            untested = "the end of leases, because the nodes that were left served nothing"
+            untested = "the end of leases, because the nodes that were left served nothing in the end"
             return
         }
         if killsBusyHolders { killBusyHolders() }

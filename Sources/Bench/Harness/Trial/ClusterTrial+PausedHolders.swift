@@ -6,8 +6,11 @@ import Records
 
 // Stops a lock's library until its leases have ended. See `PausedHolders`.
 extension ClusterTrial {
-    /// Each pause meets a library between two steps only by chance.
-    private static let roundsOfIdleHolders = 3
+    /// How much of a lock's life passes before its renewal may begin. A server may keep a lock for twice its lease.
+    /// Steps need a server to wait for, and the other rounds meet a library between two requests only by chance.
+    private static let roundsOfIdleHolders: [(percent: UInt64, hasSteps: Bool)] = [
+        (45, true), (80, true), (70, false), (55, false),
+    ]
     private static let millisecondsOfStep = 25
     private static let busyProcesses = (wanted: 24, least: 6)
     /// How many stop together after a round without a takeover. One of many nearly always holds a database's lock.
@@ -28,13 +31,13 @@ extension ClusterTrial {
     private func pauseIdleHolders() -> Bool {
         let end = MonotonicClock.now() + Self.nanosecondsOfRounds
         var hasTakeover = false
-        for round in 0..<Self.roundsOfIdleHolders where mayBeginRound(before: end) {
+        for (number, round) in Self.roundsOfIdleHolders.enumerated() where mayBeginRound(before: end) {
             load.awaitTest(.startIdleHolders, environment.interruption)
             setHolders(.sparesStopped(count: HolderShifts(plan).spares))
             // A stopped renewal may block all successors.
-            if round == 0 || hasTakeover {
-                load.awaitTest(.awaitRenewals, environment.interruption)
-                if round == 0 { advanceSparesInSteps() } else { setHolders(.sparesNudged) }
+            if number == 0 || hasTakeover {
+                load.awaitTest(.awaitRenewals(percent: round.percent), environment.interruption)
+                if round.hasSteps { advanceSparesInSteps() } else { setHolders(.sparesNudged) }
             }
             if succeedPausedHolders() { hasTakeover = true }
         }

@@ -79,10 +79,10 @@ extension LoadSession {
         testPausedHolders { $0.startIdleHolders(lease: $1.leastLease, at: MonotonicClock.now(), then: $2) }
     }
 
-    /// Waits until their renewals are overdue, and their leases still last. Libraries renew after at most two thirds.
-    package func awaitRenewals() {
+    /// Waits for a part of the time that their locks have been seen to last, so that renewals become overdue.
+    package func awaitRenewals(percent: UInt64) {
         testPausedHolders { [self] _, locks, done in
-            loop.alarms.set(at: MonotonicClock.now() + locks.leastLease / 10 * 7) { _ in done() }
+            loop.alarms.set(at: MonotonicClock.now() + locks.expiry / 100 * percent) { _ in done() }
         }
     }
 

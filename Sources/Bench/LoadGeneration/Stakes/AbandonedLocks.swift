@@ -64,7 +64,9 @@ final class AbandonedLocks {
             Lock(number: $0.number, leaseEnd: $1 + $0.lease, release: $0.release, kind: .halfDone, rival: $0.client))
     }
     private lazy var takeoverRace = TakeoverRace(requests)
-    private lazy var standingRival = StandingRival(lease: plan.workload.leaseNanoseconds, requests)
+    private lazy var standingRivals = (0..<HolderShifts(plan).standingRivals).map {
+        StandingRival(client: $0, lease: plan.workload.leaseNanoseconds, requests)
+    }
     private var contests = 0
     private var wonRaces = 0
     private var holders = 0
@@ -116,7 +118,7 @@ final class AbandonedLocks {
         hasLeadUp = true
         guard !plan.hasBusyHolders else {
             endSeries()
-            if HolderShifts(plan).hasStandingRival { standingRival.start() }
+            for rival in standingRivals { rival.start() }
             return busyHolders.start(lease: briefLease)
         }
         let distances = plan.faults.filter { $0.threatensState || $0.awaitsHolder }.map {
@@ -187,8 +189,9 @@ final class AbandonedLocks {
     /// Abandons the last locks, which show whether leases from after the faults end. Calls back when all are taken.
     func abandonLast(at now: UInt64, then done: @escaping () -> Void) {
         busyHolders.stop()
-        standingRival.stop()
-        wait(at: now, until: { [self] _ in busyHolders.haveLeftAll && standingRival.hasEnded }) { [self] now in
+        for rival in standingRivals { rival.stop() }
+        wait(at: now, until: { [self] _ in busyHolders.haveLeftAll && standingRivals.allSatisfy(\.hasEnded) }) {
+            [self] now in
             if !plan.hasBusyHolders { takeLast(at: now) }
             wait(at: now, until: { [self] _ in takings == 0 }) { _ in done() }
         }
@@ -320,7 +323,7 @@ final class AbandonedLocks {
     /// Releases the locks that no rival has got, since the servers might keep them for ever.
     func close(at now: UInt64, then done: @escaping () -> Void) {
         isClosed = true
-        standingRival.stop()
+        for rival in standingRivals { rival.stop() }
         busyHolders.close(at: now)
         let held = locks.filter { !$0.isFreed }
         var left = held.count

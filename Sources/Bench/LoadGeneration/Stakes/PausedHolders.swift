@@ -11,6 +11,8 @@ final class PausedHolders {
         /// Nil once it has been sent.
         var release: StakedLock.Release?
         var successor: (since: UInt64, release: StakedLock.Release)?
+        /// Whether its successor has had to wait. A lock that was free at once shows nothing.
+        var wasHeld = false
     }
 
     /// The time that a resumed library gets for an overdue renewal.
@@ -51,7 +53,7 @@ final class PausedHolders {
         self.lease = lease
         locks = []
         busyHolders.start(lease: lease)
-        wait(at: now, until: now + plan.pace.timeout(.seconds(5)), for: { self.busyHolders.areAtWork }, then: done)
+        wait(at: now, until: now + plan.pace.timeout(.seconds(5)), for: { self.busyHolders.areAtWork }) { _ in done() }
     }
 
     /// Starts holders that keep their locks until after the pause. Calls back when they have them.
@@ -74,7 +76,7 @@ final class PausedHolders {
                 }
             }
         }
-        wait(at: now, until: now + plan.pace.timeout(.seconds(5)), for: { open == 0 }) {
+        wait(at: now, until: now + plan.pace.timeout(.seconds(5)), for: { open == 0 }) { _ in
             isLate = true
             done()
         }
@@ -92,25 +94,40 @@ final class PausedHolders {
         pauseStart = now
         for place in locks.indices { take(place) }
         let end = now + expiry + min(plan.workload.leaseNanoseconds / 2, .seconds(2))
-        wait(at: now, until: end, for: { self.succession.isIdle }) { [self] in
-            // These wait at their adapters, and come before the library notices its loss.
-            for place in locks.indices where locks[place].client >= Self.mostLocks / 4 * 3 {
-                locks[place].release.take()? { _ in }
+        wait(at: now, until: end, for: { self.succession.isIdle }) { [self] now in
+            retakeOldLocks(at: now) { [self] _ in
+                // These wait at their adapters, and come before the library notices its loss.
+                for place in locks.indices where locks[place].client >= Self.mostLocks / 4 * 3 {
+                    locks[place].release.take()? { _ in }
+                }
+                done()
             }
-            done()
         }
+    }
+
+    /// The first successors have waited for the last. Their leases must outlast the rest of the holders' requests.
+    private func retakeOldLocks(at now: UInt64, then done: @escaping (UInt64) -> Void) {
+        let age = plan.workload.leaseNanoseconds / 8
+        let old = locks.indices.filter { locks[$0].successor.map { $0.since + age < now } == true }
+        for place in old {
+            guard let release = locks[place].successor.take()?.release else { continue }
+            succession.send(release) { [self] _ in take(place, isRetaken: true) }
+        }
+        let areHeld = { [self] in old.allSatisfy { locks[$0].successor != nil } }
+        wait(at: now, until: now + min(2 * age, .seconds(2)), for: areHeld, then: done)
     }
 
     private func successor(at place: Int) -> Int { PlannedTrial.usersAfterPause.lowerBound + 2 * place }
 
-    private func take(_ place: Int) {
+    private func take(_ place: Int, isRetaken: Bool = false) {
         guard pauseStart != nil else { return }
         succession.acquire(locks[place].number, as: successor(at: place), by: locks[place].client) {
             [self] release, now in
             guard let release else {
-                return succession.perform(at: now + Self.retryNanoseconds) { self.take(place) }
+                return succession.perform(at: now + Self.retryNanoseconds) { self.take(place, isRetaken: isRetaken) }
             }
-            guard pauseStart != nil else { return challenge(place, heldUntil: release, at: now) }
+            guard let pauseStart else { return challenge(place, heldUntil: release, at: now) }
+            if !isRetaken, now > pauseStart + lease / 8 { locks[place].wasHeld = true }
             locks[place].successor = (now, release)
         }
     }
@@ -120,15 +137,13 @@ final class PausedHolders {
     /// Lets the holders release and the rivals ask. Calls back when no lock is held.
     func settle(at now: UInt64, then done: @escaping () -> Void) {
         busyHolders.close(at: now)
-        let start = pauseStart.take() ?? now
+        pauseStart = nil
         for place in locks.indices {
             if let late = locks[place].release.take() {
                 succession.perform(at: now + Self.renewalNanoseconds) { late { _ in } }
             }
             guard let successor = locks[place].successor.take() else { continue }
-            // A lock that was free at once shows nothing.
-            let hasWaited = successor.since > start + lease / 8
-            if hasWaited, now < successor.since + plan.workload.leaseNanoseconds { takeovers += 1 }
+            if locks[place].wasHeld, now < successor.since + plan.workload.leaseNanoseconds / 2 { takeovers += 1 }
             challenge(place, heldUntil: successor.release, at: now)
         }
         succession.settle(at: now, then: done)
@@ -141,9 +156,9 @@ final class PausedHolders {
     }
 
     private func wait(
-        at now: UInt64, until end: UInt64, for isOver: @escaping () -> Bool, then done: @escaping () -> Void
+        at now: UInt64, until end: UInt64, for isOver: @escaping () -> Bool, then done: @escaping (UInt64) -> Void
     ) {
-        guard now < end, !isOver() else { return done() }
+        guard now < end, !isOver() else { return done(now) }
         requests.setAlarm(now + Self.lookNanoseconds) { self.wait(at: $0, until: end, for: isOver, then: done) }
     }
 }

@@ -7,6 +7,8 @@ import Records
 final class StandingRival {
     private static let retryNanoseconds = UInt64.milliseconds(20)
 
+    /// The client that it shares with the lock's holder. Each node has one.
+    private let client: Int
     private let lease: UInt64
     private let newLock: () -> UInt16
     private let succession: Succession
@@ -14,7 +16,8 @@ final class StandingRival {
     private var held: (lock: UInt16, release: StakedLock.Release)?
     private var isStopped = false
 
-    init(lease: UInt64, _ requests: StakedLock.Requests) {
+    init(client: Int, lease: UInt64, _ requests: StakedLock.Requests) {
+        self.client = client
         self.lease = lease
         newLock = requests.newLock
         setAlarm = requests.setAlarm
@@ -26,7 +29,8 @@ final class StandingRival {
     func start() {
         guard !isStopped else { return }
         let lock = newLock()
-        succession.acquire(lock, as: PlannedTrial.standingHolder, by: 0) { [self] release, now in
+        succession.acquire(lock, as: PlannedTrial.standingHolders.lowerBound + client, by: client) {
+            [self] release, now in
             guard let release else { return succession.perform(at: now + Self.retryNanoseconds, start) }
             guard !isStopped else { return succession.send(release) }
             held = (lock, release)
@@ -48,7 +52,8 @@ final class StandingRival {
 
     private func ask(for lock: UInt16) {
         guard held != nil else { return whenIdle(start) }
-        succession.acquire(lock, as: PlannedTrial.standingRival, by: 0) { [self] release, now in
+        succession.acquire(lock, as: PlannedTrial.standingRivals.lowerBound + client, by: client) {
+            [self] release, now in
             // Holds that only touch don't overlap.
             succession.perform(at: now + Self.retryNanoseconds) { [self] in
                 guard let release else { return ask(for: lock) }

@@ -18,15 +18,15 @@ package struct HolderShifts: Equatable {
     package let areKilled: Bool
     /// The adapters besides those groups. One may serve a request at a time, and a crash or a race needs several.
     package let spares: Int
-    /// Whether one of the spares asks for a lock that stays held.
-    package let hasStandingRival: Bool
+    /// How many of the spares ask for a lock that stays held, each through another node.
+    package let standingRivals: Int
 
     package init(_ plan: PlannedTrial) {
         let usual = (mostAdapters: Self.mostAdapters, width: max(1, min(plan.nodes, Self.mostNodes)), spares: 6)
         let bounds = plan.isDrill ? Self.ofDrill : usual
         width = plan.hasBusyHolders ? 0 : bounds.width
-        spares = bounds.spares
-        hasStandingRival = plan.hasBusyHolders && !plan.isDrill
+        standingRivals = plan.hasBusyHolders && !plan.isDrill ? min(plan.nodes, PlannedTrial.standingRivals.count) : 0
+        spares = bounds.spares + standingRivals
         areKilled = !plan.stakesLocks && !plan.pausesHolder
         let faults = plan.faults
         let crashes = faults.indices.filter { faults[$0].command != nil || faults[$0].form?.killedNode != nil }

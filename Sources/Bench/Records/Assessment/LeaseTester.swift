@@ -6,16 +6,16 @@ package enum LeaseTester: Equatable {
     case busy(Int)
     /// Its process is to be stopped for longer than its lease.
     case paused(Int)
-    case standingRival
+    case standingRival(Int)
 }
 
 extension PlannedTrial {
     /// Each test of leases has a range of numbers among the further users of a client.
     package static let usersOfLateRelease = 432..<435
     package static let usersAfterPause = 440..<488
-    package static let standingHolder = 494
-    package static let standingRival = 495
-    package static let firstRacingUser = 496
+    package static let standingHolders = 488..<497
+    package static let standingRivals = 497..<506
+    package static let firstRacingUser = standingRivals.upperBound
     package static let firstAbandoningUser = 512
     package static let firstBusyUser = 65_536
     package static let firstPausedUser = 131_072
@@ -30,8 +30,8 @@ extension PlannedTrial {
     /// Nil for all other users.
     package func leaseTester(owner: Int) -> LeaseTester? {
         switch furtherUser(owner: owner) {
-        case ..<Self.standingRival: nil
-        case Self.standingRival: .standingRival
+        case ..<Self.standingRivals.lowerBound: nil
+        case let user where Self.standingRivals.contains(user): .standingRival(user - Self.standingRivals.lowerBound)
         case let user where user < Self.firstAbandoningUser: .racing(user - Self.firstRacingUser)
         case ..<Self.firstBusyUser: .abandoning
         case let user where user < Self.firstPausedUser: .busy(user - Self.firstBusyUser)

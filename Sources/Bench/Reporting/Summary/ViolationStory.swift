@@ -62,7 +62,7 @@ struct ViolationStory {
         if users.contains(where: PlannedTrial.usersOfLateRelease.contains) {
             return "An earlier holder released this lock after its lease. A release must check the owner. \(further) "
         }
-        guard users.contains(PlannedTrial.standingRival) else { return "\(further) " }
+        guard users.contains(where: PlannedTrial.standingRivals.contains) else { return "\(further) " }
         return "A rival asked for this lock throughout the fault. A failed request must not free it. \(further) "
     }
 

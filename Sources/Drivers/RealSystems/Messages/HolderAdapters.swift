@@ -60,10 +60,9 @@ final class HolderAdapters: @unchecked Sendable {  // only the trial's thread us
         // A race needs two processes.
         case .racing(let user) where shifts.spares == 1 && user.isMultiple(of: 2): return nil
         // An adapter may serve one request at a time, so this user has one of its own.
-        case .standingRival: return readySpares.value.last
+        case .standingRival(let user): return readySpares.value.first { $0 == ofSpares.upperBound - 1 - user }
         case .racing(let user), .busy(let user), .paused(let user):
-            var places = readySpares.value
-            if shifts.hasStandingRival, places.count > 1 { places.removeLast() }
+            let places = readySpares.value.filter { $0 < ofSpares.upperBound - shifts.standingRivals }
             return places.isEmpty ? nil : places[user % places.count]
         }
     }

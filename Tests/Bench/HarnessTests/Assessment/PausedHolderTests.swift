@@ -45,7 +45,7 @@ struct PausedHolderTests {
         private func acquire(
             _ lock: UInt16, lease: UInt64, as user: Int, _ then: @escaping (StakedLock.Release?, UInt64) -> Void
         ) {
-            if dropsLock, user == PlannedTrial.standingRival {
+            if dropsLock, PlannedTrial.standingRivals.contains(user) {
                 dropsLock = false
                 holds[lock] = nil
                 return alarms.append((now, { then(nil, $0) }))
@@ -129,10 +129,24 @@ struct PausedHolderTests {
         #expect(test.takeovers == 24 && server.holds.isEmpty)
     }
 
+    @Test("a successor that has waited for the others takes its lock anew")
+    func agedSuccessor() throws {
+        var plan = try RecordExamples.plan()
+        plan.workload.leaseNanoseconds = .seconds(1)
+        let server = Server(.careless)
+        let test = PausedHolders(plan, requestsWithLease: server.requests)
+        #expect(server.run { test.startIdleHolders(lease: .milliseconds(200), at: server.now, then: $0) })
+        server.isPaused = true
+        // The renewal of one lock has gone through.
+        server.holds[1]?.end = server.now + .milliseconds(1_400)
+        #expect(server.run { test.succeed(expiry: .seconds(1), at: server.now, then: $0) })
+        #expect(server.holds.values.allSatisfy { $0.end > server.now + .milliseconds(500) })
+    }
+
     @Test("a standing rival gets the lock that its failed request has freed", arguments: [false, true])
     func standingRival(dropsLock: Bool) {
         let server = Server(.atomic)
-        let rival = StandingRival(lease: .seconds(1), server.requests(lease: .seconds(1)))
+        let rival = StandingRival(client: 1, lease: .seconds(1), server.requests(lease: .seconds(1)))
         rival.start()
         server.pass(.milliseconds(1_500))
         server.dropsLock = dropsLock
