@@ -31,7 +31,8 @@ extension ClusterTrial {
     private func pauseIdleHolders() -> Bool {
         let end = MonotonicClock.now() + Self.nanosecondsOfRounds
         var hasTakeover = false
-        for (number, round) in Self.roundsOfIdleHolders.enumerated() where mayBeginRound(before: end) {
+        for (number, round) in Self.roundsOfIdleHolders.enumerated() {
+            guard prepareRound(before: end) else { break }
             load.awaitTest(.startIdleHolders, environment.interruption)
             setHolders(.sparesStopped(count: HolderShifts(plan).spares))
             // A stopped renewal may block all successors.
@@ -62,7 +63,7 @@ extension ClusterTrial {
         let end = MonotonicClock.now() + Self.nanosecondsOfRounds
         var count = HolderShifts(plan).spares
         var tested = 0
-        while tested < Self.busyProcesses.wanted, mayBeginRound(before: end) {
+        while tested < Self.busyProcesses.wanted, prepareRound(before: end) {
             load.awaitTest(.startHoldersForPause, environment.interruption)
             setHolders(.sparesStopped(count: count))
             if succeedPausedHolders() { tested += count } else { count = Self.fewProcesses }
@@ -70,8 +71,9 @@ extension ClusterTrial {
         return tested >= Self.busyProcesses.least
     }
 
-    private func mayBeginRound(before end: UInt64) -> Bool {
-        !environment.interruption.isRequested && MonotonicClock.now() < end
+    /// A library may end its process when it has lost a lock. So each round first replaces the spares that have ended.
+    private func prepareRound(before end: UInt64) -> Bool {
+        !environment.interruption.isRequested && MonotonicClock.now() < end && setHolders(.sparesStarted)
     }
 
     /// Returns whether a successor held one of their locks when they were resumed.

@@ -90,7 +90,7 @@ final class HolderAdapters: @unchecked Sendable {  // only the trial's thread us
         send(SIGSTOP, to: active)
     }
 
-    private func launch(_ places: Range<Int>) {
+    private func launch(_ places: some Sequence<Int>) {
         for place in places {
             do {
                 groups[place] = try startGroup(place)
@@ -110,7 +110,7 @@ final class HolderAdapters: @unchecked Sendable {  // only the trial's thread us
     }
 
     private func startSpares(within patience: Patience) throws {
-        launch(ofSpares)
+        launch(ofSpares.filter { groups[$0] == nil || groups[$0]?.status != nil })
         var grace: Patience?
         while ofSpares.contains(where: isStarting), !patience.isOver, grace?.isOver != true {
             if grace == nil, ofSpares.contains(where: network.isReady) {

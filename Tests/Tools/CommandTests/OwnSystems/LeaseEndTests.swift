@@ -140,10 +140,12 @@ struct LeaseEndTests {
         #expect(record.verdict.isViolated && text.contains("two steps"), "\(text)")
     }
 
-    @Test("a sound library passes every test of late releases", .enabled(if: Tier.isAll))
-    func soundRelease() async throws {
+    @Test(
+        "a sound library passes every test of late releases, also if a pause ends its process",
+        .enabled(if: Tier.isAll), arguments: ["sound", "quitting"])
+    func soundRelease(way: String) async throws {
         let (record, text) = try await run(
-            way: "sound", client: Self.renewing, flags: "--fault '1s pause holder for 2s'")
+            way: way, client: Self.renewing, flags: "--fault '1s pause holder for 200ms'")
         #expect(record.verdict.isCorrect && record.untested == nil, "\(text)")
     }
 

@@ -3,6 +3,7 @@
 If $WAY is `late`, the first request waits for 1.5 s. If it is `steps`, a lock gets its lease from a second request.
 If it is `checking`, a release asks who holds the lock, and then frees it whoever does.
 If it is `overwriting`, each renewal asks that, and then takes the lock whoever holds it.
+If it is `quitting`, the process ends after a pause of two seconds.
 """
 
 import http.client
@@ -21,6 +22,8 @@ held = {}
 def renew():
     while True:
         time.sleep(0.1)
+        if os.environ["WAY"] == "quitting" and heartbeat.stat().st_mtime < time.time() - 2:
+            os._exit(1)
         heartbeat.touch()
         for request, due in list(held.values()):
             if time.monotonic() > due and not put(request, "mine") and request["owner"] in held:
