@@ -15,7 +15,9 @@ extension LoadSession {
     /// Neighbouring clients read from neighbouring nodes, so each pass moves every read on to the next client.
     private func repeatEpilogue(pass: Int, then done: @escaping () -> Void) {
         service.replicaPass = nil
-        guard phase == .epilogue, !scripts.lacksAnswers, !isInterrupted, pass < plan.nodes else { return done() }
+        guard phase == .epilogue, !scripts.lacksAnswers, !isInterrupted, plan.nodes > 1 else { return done() }
+        // A write without an answer may take effect between two passes. So the first node must show it again.
+        guard pass < plan.nodes else { return read(service.prepare(.epilogue), retrying: true, then: done) }
         let goOn = { [unowned self] in repeatEpilogue(pass: pass + 1, then: done) }
         guard pass < share.clients.count else { return readThrough(nodeWithoutClient: pass, then: goOn) }
         service.replicaPass = pass

@@ -58,7 +58,7 @@ struct ReplicaLossTests {
 
     @Test(
         "the loss of one key of a million shows, also with two threads",
-        arguments: Tier.sample(1, of: ["one", "sound"]))
+        arguments: Tier.sample(1, of: ["one", "unanswered", "sound"]))
     func oneKey(way: String) async throws {
         let text = OwnSystem.smallStore("shared_log.py", way: way, nodes: 3)
         let run = try await OwnSystem.run(text, Self.crash + " --key-count 1M --threads 2")

@@ -6,6 +6,7 @@ $WAY says what a restarted node lacks of the rows that it had applied:
 - all: all of them.
 - recent: those of its last second.
 - one: the last row of a key that the load has, beyond its first 1,000.
+- unanswered: the same, among the rows that it has written itself. It answers each write 30 ms late.
 - old: those before its last second.
 - missed: nothing, but it skips the rows from its absence.
 - deaf: the same, but only those that change a key.
@@ -64,6 +65,9 @@ if way == "relapse" and starts.stat().st_size == 3:
     lost_leases = {hold[1] for hold in data.values() if hold and os.path.getmtime(hold[1]) + 3 > start}
 if way == "one" and rows:
     del data[[key for key in data if re.search(r"k[1-9]\d{3,5}$", key)][-1]]
+own_keys = Path(os.environ["DATA"]) / "own"
+if way == "unanswered" and rows:
+    data.pop(re.findall(r".*k[1-9]\d{3,5}$", own_keys.read_text(), re.MULTILINE)[-1], None)
 if way in ("missed", "deaf", "merge", "head", "gap", "deaf-gap") and rows:
     snapshot = {key for moment, key, _ in rows if moment < rows[-1][0] - 1 and not key.endswith("k0")}
     started = time.time()
@@ -174,6 +178,10 @@ def handle(key, body, _):
         log.write("".join(json.dumps([time.time(), *row]) + "\n" for row in written.items()))
         follow()
         fcntl.flock(log, fcntl.LOCK_UN)
+    if way == "unanswered" and written:
+        with own_keys.open("a") as keys:
+            keys.write(key + "\n")
+        time.sleep(0.03)
     return answer
 
 
