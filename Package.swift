@@ -486,9 +486,9 @@ let package = Package(
         .testTarget(
             name: "RealSystemsTests",
             dependencies: [
-                "ByteCoding", "Harness", "Health", "InputFiles", "KeyValue", "LoadGeneration", "Locking",
+                "ByteCoding", "Deployments", "Harness", "Health", "InputFiles", "KeyValue", "LoadGeneration", "Locking",
                 "LoopbackRuntime", "ProtocolKit", "RealSystems", "Records",
-                "SystemFiles", "Transactional", "Watching", "Workload",
+                "SystemFiles", "Tier", "Transactional", "Watching", "Workload",
             ], path: "Tests/Drivers/RealSystemsTests", swiftSettings: tests),
         .testTarget(
             name: "FuzzTargetsTests",

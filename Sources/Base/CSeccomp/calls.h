@@ -28,6 +28,8 @@ extern long syscall(long number, ...);
 #define CSECCOMP_SOCKETS 2u
 // Everything else that can make data durable, each open for writing, and each truncation.
 #define CSECCOMP_DURABILITY 4u
+// Each write that may go to a socket, except on the standard streams.
+#define CSECCOMP_SENDS 8u
 
 // Only x86-64 has these calls.
 #ifndef SYS_open
@@ -41,6 +43,11 @@ extern long syscall(long number, ...);
         BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, args[argument])),   \
         BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, flags, 0, 1), BPF_STMT(BPF_RET | BPF_K, action), \
         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)
+#define CSECCOMP_ON_OWN_DESCRIPTOR(number, action)                                    \
+    BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, number, 0, 4),                                \
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, args[0])),   \
+        BPF_JUMP(BPF_JMP | BPF_JGT | BPF_K, 2, 0, 1), BPF_STMT(BPF_RET | BPF_K, action), \
+        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)
 
 // From now on these calls of the calling thread and of the processes that it starts wait until they are released.
 // Returns the descriptor that announces them, or -1.
@@ -50,6 +57,7 @@ static inline int cseccomp_watch(unsigned groups) {
     uint32_t syncs = groups & CSECCOMP_SYNCS ? SECCOMP_RET_USER_NOTIF : SECCOMP_RET_ALLOW;
     uint32_t sockets = groups & CSECCOMP_SOCKETS ? SECCOMP_RET_USER_NOTIF : SECCOMP_RET_ALLOW;
     uint32_t others = groups & CSECCOMP_DURABILITY ? SECCOMP_RET_USER_NOTIF : SECCOMP_RET_ALLOW;
+    uint32_t sends = groups & CSECCOMP_SENDS ? SECCOMP_RET_USER_NOTIF : SECCOMP_RET_ALLOW;
     struct sock_filter steps[] = {
         BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, arch)),
         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, CSECCOMP_ARCHITECTURE, 1, 0),
@@ -67,6 +75,11 @@ static inline int cseccomp_watch(unsigned groups) {
         CSECCOMP_ON(SYS_creat, others),
         CSECCOMP_ON(SYS_ftruncate, others),
         CSECCOMP_ON(SYS_truncate, others),
+        CSECCOMP_ON_OWN_DESCRIPTOR(SYS_write, sends),
+        CSECCOMP_ON_OWN_DESCRIPTOR(SYS_writev, sends),
+        CSECCOMP_ON_OWN_DESCRIPTOR(SYS_sendto, sends),
+        CSECCOMP_ON_OWN_DESCRIPTOR(SYS_sendmsg, sends),
+        CSECCOMP_ON_OWN_DESCRIPTOR(SYS_sendmmsg, sends),
         CSECCOMP_ON_FLAGS(SYS_open, 1, writing, others),
         CSECCOMP_ON_FLAGS(SYS_openat, 2, writing, others),
         CSECCOMP_ON_FLAGS(SYS_msync, 2, waiting, others),
@@ -91,6 +104,7 @@ enum cseccomp_kind {
     CSECCOMP_SYNCED_WRITE,
     CSECCOMP_CONNECT,
     CSECCOMP_BIND,
+    CSECCOMP_SEND,
     CSECCOMP_OPEN,
     // openat2, whose flags lie in memory.
     CSECCOMP_OPEN_HOW,
@@ -126,6 +140,7 @@ static inline enum cseccomp_kind cseccomp_kind_of(const struct seccomp_data *dat
     case SYS_pwritev2: return CSECCOMP_SYNCED_WRITE;
     case SYS_connect: return CSECCOMP_CONNECT;
     case SYS_bind: return CSECCOMP_BIND;
+    case SYS_write: case SYS_writev: case SYS_sendto: case SYS_sendmsg: case SYS_sendmmsg: return CSECCOMP_SEND;
     case SYS_open: case SYS_creat: case SYS_openat: return CSECCOMP_OPEN;
     case SYS_openat2: return CSECCOMP_OPEN_HOW;
     case SYS_ftruncate: case SYS_truncate: return CSECCOMP_TRUNCATE;

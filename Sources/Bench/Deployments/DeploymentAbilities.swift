@@ -28,8 +28,6 @@ public struct DeploymentAbilities {
     /// Stops or resumes the processes that hold abandoned locks, since a library may renew its locks while it runs.
     /// Throws if those processes have failed to start. Nil if the clients have no library.
     package var setHolders: ((HolderState) throws -> Void)?
-    /// Stops all nodes for a moment, in which it does some work. Nil if they aren't the trial's own processes.
-    package var holdNodes: ((_ work: () -> Void) -> Void)?
     /// The number of the election that the latest leader to be found has won; nil if the members don't say.
     package var term: (() -> UInt64?)?
     /// Whether a restarted member takes connections. Without it, a member does as soon as its restart is applied.

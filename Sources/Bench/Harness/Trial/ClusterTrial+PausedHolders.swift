@@ -6,12 +6,11 @@ import Records
 
 // Stops a lock's library until its leases have ended. See `PausedHolders`.
 extension ClusterTrial {
-    /// How much of a lock's life passes before its renewal may begin. A server may keep a lock for twice its lease.
-    /// Steps need a server to wait for, and the other rounds meet a library between two requests only by chance.
-    private static let roundsOfIdleHolders: [(percent: UInt64, hasSteps: Bool)] = [
-        (45, true), (80, true), (70, false), (55, false),
-    ]
-    private static let millisecondsOfStep = 25
+    /// How much of a lock's life passes before a renewal has begun. A server may keep a lock for twice its lease.
+    private static let percentsOfRenewals: [UInt64] = [45, 80]
+    /// In each, every busy holder stops at one of the few sends of an acquisition and its release.
+    private static let roundsOfHeldRequests = 3
+    private static let millisecondsUntilSend = 25
     private static let busyProcesses = (wanted: 24, least: 6)
     /// How many stop together after a round without a takeover. One of many nearly always holds a database's lock.
     private static let fewProcesses = 2
@@ -24,6 +23,10 @@ extension ClusterTrial {
         guard pauseBusyHolders() else {
             return "a client's pause within a request, because too few successors got its lock meanwhile"
         }
+        guard holdRequests() else {
+            return "a request that arrives after its lease, because \(failureOfHolders ?? "no further adapter ran")"
+        }
+        holdRenewals()
         return nil
     }
 
@@ -31,30 +34,45 @@ extension ClusterTrial {
     private func pauseIdleHolders() -> Bool {
         let end = MonotonicClock.now() + Self.nanosecondsOfRounds
         var hasTakeover = false
-        for (number, round) in Self.roundsOfIdleHolders.enumerated() {
+        // The first round has no renewal, since a stopped one may block all successors.
+        for percent in [nil] + Self.percentsOfRenewals {
             guard prepareRound(before: end) else { break }
             load.awaitTest(.startIdleHolders, environment.interruption)
             setHolders(.sparesStopped(count: HolderShifts(plan).spares))
-            // A stopped renewal may block all successors.
-            if number == 0 || hasTakeover {
-                load.awaitTest(.awaitRenewals(percent: round.percent), environment.interruption)
-                if round.hasSteps { advanceSparesInSteps() } else { setHolders(.sparesNudged) }
+            if let percent {
+                load.awaitTest(.awaitRenewals(percent: percent), environment.interruption)
+                setHolders(.sparesNudged)
             }
             if succeedPausedHolders() { hasTakeover = true }
         }
         return hasTakeover
     }
 
-    /// Leaves each stopped spare just after its first, second or third request. No node answers while a spare runs.
-    private func advanceSparesInSteps() {
-        let spares = HolderShifts(plan).spares
-        for count in [spares, spares * 2 / 3, spares / 3] {
-            deployment.abilities.holdNodes? {
-                setHolders(.sparesResumed(count: count))
-                Pause.milliseconds(Self.millisecondsOfStep)
-                setHolders(.sparesStopped(count: count))
-            }
-            Pause.milliseconds(Self.millisecondsOfStep / 3)
+    /// Holds the next sends of busy holders back. Returns false if that can't be done.
+    ///
+    /// A library without sockets has no such sends, so a round needs no successor.
+    private func holdRequests() -> Bool {
+        let end = MonotonicClock.now() + Self.nanosecondsOfRounds
+        for round in 0..<Self.roundsOfHeldRequests {
+            guard prepareRound(before: end) else { return round > 0 }
+            load.awaitTest(.startHoldersForPause, environment.interruption)
+            let isHeld = setHolders(.sendsHeld(passes: []))
+            Pause.milliseconds(Self.millisecondsUntilSend)
+            succeedPausedHolders()
+            guard isHeld else { return false }
+        }
+        return true
+    }
+
+    /// Lets the first sends of idle holders' renewals through, and holds the next ones back.
+    private func holdRenewals() {
+        let end = MonotonicClock.now() + Self.nanosecondsOfRounds
+        for (round, percent) in Self.percentsOfRenewals.enumerated() {
+            guard prepareRound(before: end) else { return }
+            load.awaitTest(.startIdleHolders, environment.interruption)
+            setHolders(.sendsHeld(passes: (1...HolderShifts(plan).spares).map { $0 + round }))
+            load.awaitTest(.awaitRenewals(percent: percent), environment.interruption)
+            succeedPausedHolders()
         }
     }
 
@@ -77,6 +95,7 @@ extension ClusterTrial {
     }
 
     /// Returns whether a successor held one of their locks when they were resumed.
+    @discardableResult
     private func succeedPausedHolders() -> Bool {
         let earlier = load.status().abandonedLocks?.takenInPause ?? 0
         load.awaitTest(.succeedPausedHolders, environment.interruption)

@@ -27,9 +27,10 @@ final class Adapters: @unchecked Sendable {  // only the trial's thread uses the
     ///   - environments: the variables of each node's adapter.
     ///   - clients: how many have adapters of their own. These have the places after the nodes'.
     ///   - shifts: those for abandoned locks; nil if there are none.
+    ///   - holdsSends: whether their spares get a ``SendHold``.
     init(
         _ command: String, in folder: String, environments: [[String: String]], clients: Int,
-        holders shifts: HolderShifts?, hosts: NamespaceNetwork?,
+        holders shifts: HolderShifts?, holdsSends: Bool, hosts: NamespaceNetwork?,
         filter: CallFilter?, _ request: DeploymentRequest, isOneSocket: Bool
     ) throws {
         let logs = hosts?.folder ?? request.folder
@@ -41,7 +42,7 @@ final class Adapters: @unchecked Sendable {  // only the trial's thread uses the
         bound = OutputBound(outputs)
         network = try MessageNetwork(
             nodes: count, seed: request.plan.seed, isTraced: false, optional: required.count..<count)
-        start = { [network, outputs] place in
+        let startUnderFilter = { [network, outputs] (place: Int, filter: CallFilter?) throws -> ProcessGroup in
             var environment = environments[place % environments.count]
             environment[Self.marker] = "\(place)"
             let host = hosts?.entry(to: Links.adapter(at: place), naming: [command, folder] + environment.values) ?? []
@@ -54,7 +55,12 @@ final class Adapters: @unchecked Sendable {  // only the trial's thread uses the
                 return try filter?.start(Links.adapter(at: place), start) ?? start()
             }
         }
-        holders = shifts.map { HolderAdapters($0, firstPlace: required.count, on: network, start: start) }
+        start = { try startUnderFilter($0, filter) }
+        holders = try shifts.map {
+            try HolderAdapters(
+                $0, firstPlace: required.count, on: network, filter: filter, holdsSends: holdsSends,
+                start: startUnderFilter)
+        }
         for place in required { groups.append(try start(place)) }
     }
 

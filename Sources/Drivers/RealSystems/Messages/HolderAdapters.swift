@@ -16,7 +16,11 @@ final class HolderAdapters: @unchecked Sendable {  // only the trial's thread us
 
     private let shifts: HolderShifts
     private let network: MessageNetwork
-    private let startGroup: (_ place: Int) throws -> ProcessGroup
+    private let startGroup: (_ place: Int, CallFilter?) throws -> ProcessGroup
+    private let filterOfShifts: CallFilter?
+    /// Nil unless the spares' sends can be held.
+    private let filterOfSpares: CallFilter?
+    private let sendHold = SendHold()
     /// The places of all shifts, and those of the spares.
     private let ofShifts: Range<Int>
     private let ofSpares: Range<Int>
@@ -27,15 +31,23 @@ final class HolderAdapters: @unchecked Sendable {  // only the trial's thread us
     private var launchError: (any Error)?
     private var failureOfShifts: DeploymentError?
 
+    /// - Parameter filter: that of all other adapters.
     init(
-        _ shifts: HolderShifts, firstPlace: Int, on network: MessageNetwork,
-        start: @escaping (_ place: Int) throws -> ProcessGroup
-    ) {
+        _ shifts: HolderShifts, firstPlace: Int, on network: MessageNetwork, filter: CallFilter?, holdsSends: Bool,
+        start: @escaping (_ place: Int, CallFilter?) throws -> ProcessGroup
+    ) throws {
         self.shifts = shifts
         self.network = network
         startGroup = start
+        filterOfShifts = filter
+        filterOfSpares = holdsSends ? try CallFilter([sendHold] + (filter?.watchers ?? []), loop: nil) : nil
         ofShifts = firstPlace..<firstPlace + shifts.adapters
         ofSpares = ofShifts.upperBound..<firstPlace + shifts.allAdapters
+    }
+
+    deinit {
+        end()
+        filterOfSpares?.stop()
     }
 
     /// Starts all shifts or none.
@@ -73,13 +85,29 @@ final class HolderAdapters: @unchecked Sendable {  // only the trial's thread us
         switch state {
         case .relieved: relieve()
         case .allStopped: send(shifts.areKilled ? SIGKILL : SIGSTOP, to: ofShifts)
-        case .resumed: send(SIGCONT, to: ofShifts.lowerBound..<ofSpares.upperBound)
+        case .resumed: resume()
         case .sparesStarted: try startSpares(within: patience)
         case .sparesStopped(let count): send(SIGSTOP, to: readySpares.value.prefix(count))
-        case .sparesResumed(let count): send(SIGCONT, to: readySpares.value.prefix(count))
         case .sparesNudged: nudgeSpares()
+        case .sendsHeld(let passes): try holdSends(passes: passes)
         case .sparesKilled: killSpares()
         }
+    }
+
+    private func resume() {
+        sendHold.end()
+        send(SIGCONT, to: ofShifts.lowerBound..<ofSpares.upperBound)
+    }
+
+    private func holdSends(passes: [Int]) throws {
+        guard filterOfSpares != nil else {
+            throw DeploymentError(CallFilter.obstacle ?? "'watch-connections' is off")
+        }
+        var byAdapter: [Int: Int] = [:]
+        for (position, place) in readySpares.value.enumerated() {
+            byAdapter[Links.adapter(at: place)] = position < passes.count ? passes[position] : 0
+        }
+        sendHold.begin(passes: byAdapter)
     }
 
     private func relieve() {
@@ -93,7 +121,8 @@ final class HolderAdapters: @unchecked Sendable {  // only the trial's thread us
     private func launch(_ places: some Sequence<Int>) {
         for place in places {
             do {
-                groups[place] = try startGroup(place)
+                let own = ofSpares.contains(place) ? filterOfSpares : nil
+                groups[place] = try startGroup(place, own ?? filterOfShifts)
             } catch {
                 groups[place] = nil
                 launchError = error

@@ -18,7 +18,7 @@ protocol CallWatcher: AnyObject, Sendable {
 /// A process can have only one such filter.
 final class CallFilter: @unchecked Sendable {  // confined to the loop
     private let loop: EventLoop
-    private let watchers: [any CallWatcher]
+    let watchers: [any CallWatcher]
     private var listeners: [Int32] = []
 
     /// Why the kernel can't hold calls back; nil if it can.

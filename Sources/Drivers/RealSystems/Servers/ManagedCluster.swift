@@ -193,13 +193,6 @@ final class ManagedCluster: MemberProcesses {
         members.with { all in !all[member].groups.map { $0.send(signal) }.contains(false) }
     }
 
-    func holdMembers(during work: () -> Void) {
-        let all = members.with { $0.indices }
-        for member in all { send(SIGSTOP, to: member) }
-        work()
-        for member in all { resumeUnlessPaused(member) }
-    }
-
     func kill(_ member: Int) {
         members.with { all in
             for group in all[member].groups { group.end(withinNanoseconds: 0) }

@@ -183,7 +183,6 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
         abilities.presenceProbes = { [direct, control] in direct.presenceProbes(control) }
         if let managed = cluster.value as? ManagedCluster {
             abilities.dataFolder = managed.folder
-            abilities.holdNodes = managed.holdMembers
             abilities.memberFiles = managed.files
             abilities.term = { [self] in term }
             abilities.takesConnections = managed.takesConnections

@@ -133,7 +133,22 @@ struct LeaseEndTests {
         #expect(record.verdict.isViolated && text.contains("two steps"), "\(text)")
     }
 
-    @Test("so is a renewal that does", .enabled(if: Tier.isAll))
+    @Test("so is a release that checks only the clock", .enabled(if: Tier.isAll))
+    func timedRelease() async throws {
+        let (record, text) = try await run(
+            way: "timing", client: Self.renewing, nodes: 1, flags: "--fault '1s pause holder for 2s'")
+        #expect(record.verdict.isViolated && text.contains("ignore the owner"), "\(text)")
+    }
+
+    @Test("without the filter, a pass says that no request was held back", .enabled(if: Tier.isAll))
+    func unfilteredRelease() async throws {
+        let (record, text) = try await run(
+            way: "sound", client: Self.renewing + "\nwatch-connections: false", nodes: 1,
+            flags: "--fault '1s pause holder for 200ms'")
+        #expect(record.untested?.contains("'watch-connections' is off") == true, "\(text)")
+    }
+
+    @Test("a renewal that checks the owner in a step of its own is a violation", .enabled(if: Tier.isAll))
     func checkedRenewal() async throws {
         let (record, text) = try await run(
             way: "overwriting", client: Self.renewing, nodes: 1, flags: "--fault '1s pause holder for 2s'")

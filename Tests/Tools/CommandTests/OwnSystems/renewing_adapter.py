@@ -2,11 +2,13 @@
 
 If $WAY is `late`, the first request waits for 1.5 s. If it is `steps`, a lock gets its lease from a second request.
 If it is `checking`, a release asks who holds the lock, and then frees it whoever does.
+If it is `timing`, a release frees the lock whoever holds it, unless the clock says that the lease has ended.
 If it is `overwriting`, each renewal asks that, and then takes the lock whoever holds it.
 If it is `quitting`, the process ends after a pause of two seconds.
 """
 
 import http.client
+import math
 import os
 import threading
 import time
@@ -17,6 +19,7 @@ from small_adapter import answer, requests
 heartbeat = Path(f"heartbeat-{os.getpid()}")
 heartbeat.touch()
 held = {}
+ends = {}
 
 
 def renew():
@@ -44,6 +47,8 @@ def ask(request):
         return refusal
     if request["type"] == "release" and os.environ["WAY"] == "checking":
         return put(request, "mine") or put(request, "0")
+    if os.environ["WAY"] == "timing":
+        return ask_by_clock(request)
     if request["type"] == "release":
         return put(request, "0")
     if os.environ["WAY"] == "steps":
@@ -51,9 +56,22 @@ def ask(request):
     return put(request, heartbeat.name)
 
 
-def put(request, lease):
+def ask_by_clock(request):
+    if request["type"] == "release":
+        return put(request, "0", before=ends.pop(request["owner"], 0))
+    end = time.monotonic() + request["lease_ms"] / 1000 * 0.9
+    refusal = put(request, request["lease_ms"])
+    if not refusal:
+        ends[request["owner"]] = end
+    return refusal
+
+
+def put(request, lease, before=math.inf):
     node = http.client.HTTPConnection(os.environ["ADDRESS"])
     try:
+        node.connect()
+        if time.monotonic() > before:
+            return {"type": "error", "code": 22}
         node.request("PUT", "/locks/" + request["lock"], f"{request['owner']} {lease}".encode())
         return {} if node.getresponse().status == 200 else {"type": "error", "code": 22}
     except (OSError, http.client.HTTPException):

@@ -19,7 +19,7 @@ $WAY says what a restarted node lacks of the rows that it had applied:
 - relapse: nothing at first. Its second restart loses the end of each running lease, until that is renewed.
 - halved: nothing, but it writes a lock before the end of its lease.
 - racy: nothing, but it takes an ended lease over 5 ms after it has checked that.
-- careless, checking: nothing, but a release frees the lock of any holder.
+- careless, checking, timing: nothing, but a release frees the lock of any holder.
 - shedding: nothing, but it refuses every 50th request with 503.
 - slow: nothing, but each node takes 50 ms for a request.
 
@@ -127,7 +127,8 @@ def bank(request):
 def take_or_release(key, owner, lease_ms):
     holder, end = data.get(key) or (None, 0)
     if lease_ms == "0":
-        return ({key: None}, (200, "")) if holder == owner or way in ("careless", "checking") else ({}, (409, ""))
+        is_allowed = holder == owner or way in ("careless", "checking", "timing")
+        return ({key: None}, (200, "")) if is_allowed else ({}, (409, ""))
     if lease_ms.startswith("="):
         return {key: (owner, time.time() + int(lease_ms[1:]) / 1000)}, (200, "")
     if lease_ms == "mine":
