@@ -13,6 +13,8 @@ final class Adapters: @unchecked Sendable {  // only the trial's thread uses the
     static let mostOfClients = 64
 
     let network: MessageNetwork
+    /// Nil unless the servers are the user's running ones.
+    let backlog: Guarded<AdapterBacklog>?
     private let nodes: Int
     /// They have the last places.
     private(set) var holders: HolderAdapters?
@@ -35,6 +37,8 @@ final class Adapters: @unchecked Sendable {  // only the trial's thread uses the
     ) throws {
         let logs = hosts?.folder ?? request.folder
         try AtomicFile.makeFolder(logs)
+        let plan = request.plan
+        backlog = plan.connect.isEmpty ? nil : Guarded(AdapterBacklog(probeNanoseconds: plan.timeoutNanoseconds))
         nodes = environments.count
         required = 0..<nodes + clients
         let count = required.count + (shifts?.allAdapters ?? 0)

@@ -12,6 +12,7 @@ final class MessageCarrier: Connection, Carrier {
         let verb: SystemFile.Verb
         let isRead: Bool
         let node: Int
+        let lane: AdapterBacklog.Lane
         let then: (Reply) -> Void
     }
 
@@ -24,6 +25,7 @@ final class MessageCarrier: Connection, Carrier {
     private let ownAdapter: (place: Int, node: Int)?
     /// Whether keys and values are small numbers, as Maelstrom's own are.
     private let isNumeric: Bool
+    private let backlog: Guarded<AdapterBacklog>?
     private var channel: Channel?
     /// The start of each request, up to the node's number.
     private var head = Bytes()
@@ -37,6 +39,7 @@ final class MessageCarrier: Connection, Carrier {
     init(_ seat: Seat, of servers: DescribedServers, on network: MessageNetwork, _ choice: NodeChoice, isOfLoad: Bool) {
         (self.servers, self.network, self.choice, self.isOfLoad) = (servers, network, choice, isOfLoad)
         isNumeric = servers.system.isMaelstrom
+        backlog = servers.adapters.value?.backlog
         let place = isOfLoad ? servers.adapters.value?.place(ofClient: seat.number) : nil
         ownAdapter = place.map { ($0, $0 % servers.endpoints.count) }
         // It reaches all nodes, so a partition doesn't end it.
@@ -68,13 +71,19 @@ final class MessageCarrier: Connection, Carrier {
     func send(_ request: Request, _ work: Pending, then: @escaping (Reply) -> Void) {
         guard !work.isOver, isOpen else { return }
         guard let node = node(for: request) else { return work.fail(NodeChoice.cutOff) }
+        let place = request.holder ?? (ownAdapter?.node == node ? ownAdapter?.place ?? node : node)
+        let lane = AdapterBacklog.Lane(adapter: place, isRead: request.isRead)
+        guard admits(to: lane) else {
+            if request.holder == nil { choice.leave(node, forRead: request.isRead, wasSilent: true) }
+            return work.fail(.notDone(.unreachable, "the adapter hasn't answered earlier requests"))
+        }
         if !isNumeric { work.adapter = node }
         do { if channel == nil { try open() } } catch { return work.fail(error) }
         guard let channel else { return }
         lastID += 1
         let (id, isRead, start) = (lastID, request.isRead, channel.outbound.count)
         channel.outbound.write(raw: head)
-        channel.outbound.write(decimal: request.holder ?? (ownAdapter?.node == node ? ownAdapter?.place ?? node : node))
+        channel.outbound.write(decimal: place)
         channel.outbound.write(literal: "\",\"body\":{\"type\":")
         write(request, into: &channel.outbound)
         channel.outbound.write(literal: ",\"msg_id\":")
@@ -83,12 +92,18 @@ final class MessageCarrier: Connection, Carrier {
         transcript?.sent(
             String(decoding: channel.outbound.readable.dropFirst(start).dropLast(), as: UTF8.self), to: node)
         flushLater()
-        awaited[id] = Awaited(work: work, verb: request.verb, isRead: isRead, node: node, then: then)
+        awaited[id] = Awaited(work: work, verb: request.verb, isRead: isRead, node: node, lane: lane, then: then)
         work.mayHaveEffect = true
         let isForHolder = request.holder != nil
         work.giveBack = { [self, unowned work] in
             giveUp(id, at: node, isRead: isRead, stays: isForHolder || work.staysWithNode)
         }
+    }
+
+    private func admits(to lane: AdapterBacklog.Lane) -> Bool {
+        var isAdmitted = true
+        backlog?.update { isAdmitted = $0.admits(to: lane, at: MonotonicClock.now()) }
+        return isAdmitted
     }
 
     /// A client's own adapter is on its side of every partition.
@@ -104,7 +119,10 @@ final class MessageCarrier: Connection, Carrier {
         guard let silent else { return }
         seat.hub.note("(no answer in time)", of: node)
         guard !isNumeric else { return }
-        overdue[id] = { [unowned self, verb = silent.verb, undo = silent.work.onLateEffect] message in
+        backlog?.update { $0.noteTimeout(in: silent.lane) }
+        overdue[id] = {
+            [unowned self, verb = silent.verb, lane = silent.lane, undo = silent.work.onLateEffect] message in
+            backlog?.update { $0.noteLateAnswer(in: lane) }
             if case .success(.done(let answer)) = reply(in: message, to: verb) { undo?(answer, node) }
         }
         if isOfLoad { servers.evidence.unanswered.add(1, ordering: .relaxed) }
@@ -184,6 +202,7 @@ final class MessageCarrier: Connection, Carrier {
             reject(request.work, failure)
         case .success(let reply):
             request.work.giveBack = nil
+            backlog?.update { $0.noteSuccess(in: request.lane) }
             // A node may forward a request, so that another node answers.
             let sender = Actor(message.source)?.member ?? (isNumeric ? -1 : request.node)
             request.work.destination = sender >= 0 ? .node(sender % servers.endpoints.count) : .unknown
