@@ -44,7 +44,7 @@ struct BatchSeriesTests {
         var series = series()
         _ = series.ends(after: write(foundOn: [0, 1]), BlackoutProgress(open: 0, answers: answers))
         #expect(series.isSufficient == (answers == 5))
-        #expect(series.width == (answers == 5 ? 1 : 32))
+        #expect(series.width == (answers == 5 ? 1 : 255))
     }
 
     @Test("one batch is a rival, which doesn't count among the others")
@@ -57,7 +57,7 @@ struct BatchSeriesTests {
             roles.append(series.takeRole())
             _ = series.ends(after: write(foundOn: []), BlackoutProgress(open: 0, answers: 1))
         }
-        #expect(roles == [.overlapping(count: 32), .rival, .overlapping(count: 1), .overlapping(count: 32)])
+        #expect(roles == [.overlapping(count: 255), .rival, .overlapping(count: 1), .overlapping(count: 255)])
     }
 
     @Test(

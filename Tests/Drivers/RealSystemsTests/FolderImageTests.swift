@@ -178,5 +178,7 @@ final class FolderImageTests {
         let image = try FolderImage(of: folder, keeping: [])
         try write(synced + "third", to: "log")
         #expect(image.find(["third", "second", "first", "secret"], in: ["", "/log"]) == ["first", "second"])
+        let many = (0..<100).map { "absent \($0)" } + ["second"]
+        #expect(image.find(many, in: ["/log"]) == ["second"])
     }
 }

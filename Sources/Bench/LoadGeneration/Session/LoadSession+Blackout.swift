@@ -26,7 +26,7 @@ package struct BlackoutWrites: Sendable, Codable {
     package let kinds: [String]
     package var most = 200
     /// The most that can overlap another; 0 if they are those of the only user.
-    package var widest = 32
+    package var widest = 255
     /// The answers that a wide batch needs to count as tested.
     package var fewestAnswers = 1
     /// Whether ``BlackoutRole/rival`` is possible.
@@ -88,7 +88,7 @@ extension LoadSession {
         writes.earlier = leadUp?.writes ?? []
         writes.widest = min(writes.widest, max(2, plan.clients * plan.inFlight - 1))
         // Few users may have a write, and those may conflict.
-        writes.fewestAnswers = min((writes.widest + 2) / 3, blackoutStakes == nil ? 2 : .max)
+        writes.fewestAnswers = min((writes.widest + 2) / 3, blackoutStakes == nil ? 2 : 11)
         return writes
     }
 

@@ -40,9 +40,11 @@ extension LoadSession {
         if blackout?.row != nil, (operation() as? any MixedOperation)?.alwaysWrites == true {
             noteWriteInRow(sent: sent)
         }
-        guard blackout == nil, phase <= .window, let answers = leadUp?.answers, leadUp?.losses != 0 else { return }
-        leadUp?.answers += 1
+        guard blackout == nil, phase <= .window else { return }
+        // The further losses of power judge the writes that follow the planned ones.
         if sent < now, (operation() as? any MixedOperation)?.alwaysWrites == true { leadUp?.note(write: sent..<now) }
+        guard let answers = leadUp?.answers, leadUp?.losses != 0 else { return }
+        leadUp?.answers += 1
         guard answers % PowerLossLeadUp.answersPerStake == 0 else { return }
         // The user's own bookkeeping comes first.
         loop.alarms.set(at: now) { [unowned self] in if blackout == nil, phase <= .window { stakes?.placeEarly(at: $0) }

@@ -167,6 +167,8 @@ final class StakedWrites<Operation>: Stakes {
         writes.hasWitnesses = true
         let fewTurns = 16
         guard !writes.kinds.isEmpty, seriesOfBlackouts + 2 * fewTurns <= Self.mostOfBlackouts else { return nil }
+        // The first losses test batches. Wide ones would leave too few series for the rest.
+        if 8 * seriesOfBlackouts > Self.mostOfBlackouts { writes.widest = 32 }
         if 2 * seriesOfBlackouts > Self.mostOfBlackouts {
             writes.most = fewTurns * writes.kinds.count
             writes.widest = 2

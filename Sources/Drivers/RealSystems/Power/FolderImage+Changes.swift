@@ -64,10 +64,14 @@ extension FolderImage {
 
     /// The markers that the image has in these files, of at most 64.
     func find(_ markers: [String], in paths: Set<String>) -> Set<String> {
-        guard !markers.isEmpty else { return [] }
-        let texts = markers.joined(separator: "\0")
-        let found = paths.reduce(0) { $0 | cfiles_find(copy + $1, texts, Int32(markers.count)) }
-        return Set(markers.indices.filter { found >> $0 & 1 == 1 }.map { markers[$0] })
+        var all: Set<String> = []
+        for start in stride(from: 0, to: markers.count, by: UInt.bitWidth) {
+            let part = Array(markers[start...].prefix(UInt.bitWidth))
+            let texts = part.joined(separator: "\0")
+            let found = paths.reduce(0) { $0 | cfiles_find(copy + $1, texts, Int32(part.count)) }
+            all.formUnion(part.indices.filter { found >> $0 & 1 == 1 }.map { part[$0] })
+        }
+        return all
     }
 
     /// Whether a file that an earlier image has seen synced is gone, or shorter.

@@ -75,6 +75,14 @@ struct PowerLossTests {
         #expect(run.result.status == (way == "group" ? 0 : 4), "\(run.result.testDescription)")
     }
 
+    @Test("a wide load gets a wide batch", .enabled(if: Tier.isAll))
+    func wideBatch() async throws {
+        let run = try await OwnSystem.run(
+            OwnSystem.smallStore("durable.py", way: "wide-group", nodes: 1),
+            "--clients 64 --think 200ms --warm-up 0s --timeout 20s --fault 'served+500ms power-off all for 10ms'")
+        #expect(run.result.status == 4, "\(run.result.testDescription)")
+    }
+
     @Test("a batch is as large as the load's can be", arguments: Tier.sample(1, of: ["hasty-group", "group"]))
     func largeBatch(way: String) async throws {
         let run = try await OwnSystem.run(

@@ -88,7 +88,7 @@ def handle_lock(name, owner, lease):
 def commit_in_group(key, value):
     """One sync serves all writes before it.
 
-    The racy way also counts those that came during it. The hasty way skips the sync of a large batch.
+    The racy way also counts those that came during it. The hasty and wide ways skip a large batch's sync.
     """
     global durable
     with lock:
@@ -98,7 +98,8 @@ def commit_in_group(key, value):
     with syncing:
         if durable < needed:
             covered = end
-            if way != "hasty-group" or os.pread(log, end - durable, durable).count(b"\n") < 5:
+            unsynced_from = {"hasty-group": 5, "wide-group": 40}.get(way)
+            if not unsynced_from or os.pread(log, end - durable, durable).count(b"\n") < unsynced_from:
                 os.fdatasync(log)
             durable = end if way == "racy-group" else covered
     return answer
