@@ -11,17 +11,28 @@ extension TrialLoad: BlackoutLoad {
 
     func holdUsers() -> BlackoutWrites? {
         ask(.beginBlackout)
+        if status().blackoutWrites != nil { drain() }
+        let writes = status().blackoutWrites
+        if writes == nil { releaseUsers() }
+        return writes
+    }
+
+    /// Holds the users although no writes are to go out in their place.
+    func restUsers() {
+        ask(.beginBlackout)
+        drain()
+    }
+
+    private func drain() {
         let limit = MonotonicClock.now() + Self.drainNanoseconds.all
         var end = MonotonicClock.now() + Self.drainNanoseconds.next
-        var status = status()
-        while status.blackoutWrites != nil, status.drainingUsers > 0, MonotonicClock.now() < min(end, limit) {
+        var busy = status().drainingUsers
+        while busy > 0, MonotonicClock.now() < min(end, limit) {
             Pause.milliseconds(1)
-            let earlier = status.drainingUsers
-            status = self.status()
-            if status.drainingUsers < earlier { end = MonotonicClock.now() + Self.drainNanoseconds.next }
+            let earlier = busy
+            busy = status().drainingUsers
+            if busy < earlier { end = MonotonicClock.now() + Self.drainNanoseconds.next }
         }
-        if status.blackoutWrites == nil { releaseUsers() }
-        return status.blackoutWrites
     }
 
     func write(_ role: BlackoutRole) -> Int? {

@@ -64,7 +64,8 @@ final class QuietUsers {
         striking = fault
         guard !areHeld else { return }
         areHeld = true
-        guard load.holdUsers() != nil, quiet.plan.faults[fault].threatensState else { return }
+        load.restUsers()
+        guard quiet.plan.faults[fault].threatensState else { return }
         // Later faults may come during an outage, which a long wait would stretch.
         let isFirst = !wasQuiet
         let longest = isFirst ? 2 * quiet.plan.timeoutNanoseconds : 0

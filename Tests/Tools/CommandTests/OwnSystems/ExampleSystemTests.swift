@@ -23,6 +23,15 @@ struct ExampleSystemTests {
         ) { $0.happenedFaults.count == 6 }
     }
 
+    @Test("a lock that ends with its connection passes the repeat of its faults")
+    func unstakedLock() async throws {
+        let example = try String(contentsOf: Self.folder.appendingPathComponent("zookeeper.yaml"), encoding: .utf8)
+        let text = example.replacing("service: key-value", with: "service: lock")
+        let run = try await OwnSystem.run(text, "--fault '1s kill 0 for 1s'")
+        let record = try #require(run.records.first, "\(run.result.testDescription)")
+        #expect(record.verdict.isCorrect && record.hasQuietRepeat, "\(run.result.testDescription)")
+    }
+
     @Test(
         "the libraries keep their promises",
         arguments: ["pottery.yaml --clients 3", "uhashring.yaml --key-count 10000"])
