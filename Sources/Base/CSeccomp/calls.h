@@ -28,13 +28,17 @@ extern long syscall(long number, ...);
 #define CSECCOMP_SOCKETS 2u
 // Everything else that can make data durable, each open for writing, and each truncation.
 #define CSECCOMP_DURABILITY 4u
-// Each write that may go to a socket, except on the standard streams.
-#define CSECCOMP_SENDS 8u
+// Each write or send except on the standard streams, and each change of a name in a folder.
+#define CSECCOMP_REQUESTS 8u
 
 // Only x86-64 has these calls.
 #ifndef SYS_open
 #define SYS_open 0xFFFFFFF0
 #define SYS_creat 0xFFFFFFF1
+#define SYS_unlink 0xFFFFFFF2
+#define SYS_rename 0xFFFFFFF3
+#define SYS_link 0xFFFFFFF4
+#define SYS_rmdir 0xFFFFFFF5
 #endif
 
 #define CSECCOMP_ON(number, action) BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, number, 0, 1), BPF_STMT(BPF_RET | BPF_K, action)
@@ -57,7 +61,7 @@ static inline int cseccomp_watch(unsigned groups) {
     uint32_t syncs = groups & CSECCOMP_SYNCS ? SECCOMP_RET_USER_NOTIF : SECCOMP_RET_ALLOW;
     uint32_t sockets = groups & CSECCOMP_SOCKETS ? SECCOMP_RET_USER_NOTIF : SECCOMP_RET_ALLOW;
     uint32_t others = groups & CSECCOMP_DURABILITY ? SECCOMP_RET_USER_NOTIF : SECCOMP_RET_ALLOW;
-    uint32_t sends = groups & CSECCOMP_SENDS ? SECCOMP_RET_USER_NOTIF : SECCOMP_RET_ALLOW;
+    uint32_t requests = groups & CSECCOMP_REQUESTS ? SECCOMP_RET_USER_NOTIF : SECCOMP_RET_ALLOW;
     struct sock_filter steps[] = {
         BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, arch)),
         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, CSECCOMP_ARCHITECTURE, 1, 0),
@@ -75,11 +79,20 @@ static inline int cseccomp_watch(unsigned groups) {
         CSECCOMP_ON(SYS_creat, others),
         CSECCOMP_ON(SYS_ftruncate, others),
         CSECCOMP_ON(SYS_truncate, others),
-        CSECCOMP_ON_OWN_DESCRIPTOR(SYS_write, sends),
-        CSECCOMP_ON_OWN_DESCRIPTOR(SYS_writev, sends),
-        CSECCOMP_ON_OWN_DESCRIPTOR(SYS_sendto, sends),
-        CSECCOMP_ON_OWN_DESCRIPTOR(SYS_sendmsg, sends),
-        CSECCOMP_ON_OWN_DESCRIPTOR(SYS_sendmmsg, sends),
+        CSECCOMP_ON_OWN_DESCRIPTOR(SYS_write, requests),
+        CSECCOMP_ON_OWN_DESCRIPTOR(SYS_writev, requests),
+        CSECCOMP_ON_OWN_DESCRIPTOR(SYS_sendto, requests),
+        CSECCOMP_ON_OWN_DESCRIPTOR(SYS_sendmsg, requests),
+        CSECCOMP_ON_OWN_DESCRIPTOR(SYS_sendmmsg, requests),
+        CSECCOMP_ON_OWN_DESCRIPTOR(SYS_pwrite64, requests),
+        CSECCOMP_ON(SYS_unlink, requests),
+        CSECCOMP_ON(SYS_unlinkat, requests),
+        CSECCOMP_ON(SYS_rename, requests),
+        CSECCOMP_ON(SYS_renameat, requests),
+        CSECCOMP_ON(SYS_renameat2, requests),
+        CSECCOMP_ON(SYS_link, requests),
+        CSECCOMP_ON(SYS_linkat, requests),
+        CSECCOMP_ON(SYS_rmdir, requests),
         CSECCOMP_ON_FLAGS(SYS_open, 1, writing, others),
         CSECCOMP_ON_FLAGS(SYS_openat, 2, writing, others),
         CSECCOMP_ON_FLAGS(SYS_msync, 2, waiting, others),
@@ -104,7 +117,9 @@ enum cseccomp_kind {
     CSECCOMP_SYNCED_WRITE,
     CSECCOMP_CONNECT,
     CSECCOMP_BIND,
-    CSECCOMP_SEND,
+    // Also a send.
+    CSECCOMP_WRITE,
+    CSECCOMP_CHANGE_OF_NAME,
     CSECCOMP_OPEN,
     // openat2, whose flags lie in memory.
     CSECCOMP_OPEN_HOW,
@@ -140,7 +155,10 @@ static inline enum cseccomp_kind cseccomp_kind_of(const struct seccomp_data *dat
     case SYS_pwritev2: return CSECCOMP_SYNCED_WRITE;
     case SYS_connect: return CSECCOMP_CONNECT;
     case SYS_bind: return CSECCOMP_BIND;
-    case SYS_write: case SYS_writev: case SYS_sendto: case SYS_sendmsg: case SYS_sendmmsg: return CSECCOMP_SEND;
+    case SYS_write: case SYS_writev: case SYS_pwrite64:
+    case SYS_sendto: case SYS_sendmsg: case SYS_sendmmsg: return CSECCOMP_WRITE;
+    case SYS_unlink: case SYS_unlinkat: case SYS_rename: case SYS_renameat: case SYS_renameat2:
+    case SYS_link: case SYS_linkat: case SYS_rmdir: return CSECCOMP_CHANGE_OF_NAME;
     case SYS_open: case SYS_creat: case SYS_openat: return CSECCOMP_OPEN;
     case SYS_openat2: return CSECCOMP_OPEN_HOW;
     case SYS_ftruncate: case SYS_truncate: return CSECCOMP_TRUNCATE;

@@ -8,7 +8,11 @@ package enum HolderState: Sendable {
     case sparesStopped(count: Int)
     /// Each stopped spare runs for a moment, in which it can begin work that is overdue.
     case sparesNudged
-    /// What the spares send on sockets waits until they are resumed. Each first gets through as many sends as the
-    /// number at its position says, or none.
-    case sendsHeld(passes: [Int])
+    /// What the spares send or change in files waits. Each first gets as many calls through as its number says.
+    case requestsHeld(passes: [Int])
+    /// The same after that many sends have failed.
+    case requestsFailing(counts: [Int])
+    /// Waits until that has struck the spares, and fails if it strikes none.
+    case requestsStruck
+    case requestsFreed
 }

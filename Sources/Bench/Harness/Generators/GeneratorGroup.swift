@@ -73,6 +73,8 @@ package final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind 
         case .abandonLastLocks: for session in sessions(first: true) { session.abandonLastLocks() }
         case .testLeases: for session in sessions(first: true) { session.testLeases() }
         case .startIdleHolders: for session in sessions(first: true) { session.startIdleHolders() }
+        case .releaseIdleHolders: for session in sessions(first: true) { session.releaseIdleHolders() }
+        case .abandonIdleHolders: for session in sessions(first: true) { session.abandonIdleHolders() }
         case .awaitRenewals(let percent):
             for session in sessions(first: true) { session.awaitRenewals(percent: percent) }
         case .startHoldersForPause: for session in sessions(first: true) { session.startHoldersForPause() }

@@ -19,6 +19,8 @@ package enum LoadOrder: Sendable, Codable {
     case abandonLastLocks
     case testLeases
     case startIdleHolders
+    case releaseIdleHolders
+    case abandonIdleHolders
     case awaitRenewals(percent: UInt64)
     case startHoldersForPause
     case succeedPausedHolders

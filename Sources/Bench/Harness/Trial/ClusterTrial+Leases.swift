@@ -37,6 +37,7 @@ extension ClusterTrial {
             return
         }
         if killsBusyHolders { killBusyHolders() }
+        let gapOfReleases = killsBusyHolders && plan.cutsClients ? failReleases() : nil
         load.awaitTest(.abandonLastLocks, environment.interruption)
         if plan.hasBusyHolders { setHolders(.sparesKilled) }
         if !setHolders(.allStopped) || plan.hasBusyHolders { seen.load?.failureOfHolders = failureOfHolders }
@@ -45,7 +46,7 @@ extension ClusterTrial {
         let gap = tally.hasHeldLock || plan.hasBusyHolders ? nil : testFurther(after: tally)
         guard !environment.interruption.isRequested else { return }
         seen.load?.abandonedLocks = tally
-        untested = gap
+        untested = gap ?? gapOfReleases
     }
 
     /// Returns the first test that has found no chance to show a defect; nil if all have.
@@ -54,15 +55,17 @@ extension ClusterTrial {
             return "a client's death within a request, because \(failureOfHolders ?? "no further adapter got a lock")"
         }
         if killsBusyHolders, plan.delaysReleases, let gap = pauseHolders() { return gap }
+        if testsClients, !hasLibrary, plan.delaysReleases, let gap = releaseLate() { return gap }
         guard plan.isFromFile, tally.raced == 0 else { return nil }
         return "a race for a lock after its lease, because no rival won one in time"
     }
 
+    private var hasLibrary: Bool { deployment.abilities.setHolders != nil }
+    private var killsBusyHolders: Bool { hasLibrary && testsClients }
+
     /// In a search, only every fourth round does.
-    private var killsBusyHolders: Bool {
-        guard !plan.hasBusyHolders, deployment.abilities.setHolders != nil, !environment.hasTestedLibrary else {
-            return false
-        }
+    private var testsClients: Bool {
+        guard !plan.hasBusyHolders, !environment.hasTestedLibrary else { return false }
         return !environment.isSearch || plan.seed % 4 == 0
     }
 

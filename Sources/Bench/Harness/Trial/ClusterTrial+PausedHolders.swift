@@ -7,27 +7,27 @@ import Records
 // Stops a lock's library until its leases have ended. See `PausedHolders`.
 extension ClusterTrial {
     /// How much of a lock's life passes before a renewal has begun. A server may keep a lock for twice its lease.
-    private static let percentsOfRenewals: [UInt64] = [45, 80]
-    /// In each, every busy holder stops at one of the few sends of an acquisition and its release.
-    private static let roundsOfHeldRequests = 3
-    private static let millisecondsUntilSend = 25
+    static let percentsOfRenewals: [UInt64] = [45, 80]
     private static let busyProcesses = (wanted: 24, least: 6)
     /// How many stop together after a round without a takeover. One of many nearly always holds a database's lock.
     private static let fewProcesses = 2
     /// No round begins this long after the first of its kind.
-    private static let nanosecondsOfRounds = UInt64.seconds(40)
+    static let nanosecondsOfRounds = UInt64.seconds(40)
+    private static let lackOfSuccessor = "a release after the lease, because no successor got that lock"
 
     /// Returns what has stayed untested, and why; nil if nothing has.
     func pauseHolders() -> String? {
-        guard pauseIdleHolders() else { return "a release after the lease, because no successor got that lock" }
+        guard pauseIdleHolders() else { return Self.lackOfSuccessor }
         guard pauseBusyHolders() else {
             return "a client's pause within a request, because too few successors got its lock meanwhile"
         }
-        guard holdRequests() else {
-            return "a request that arrives after its lease, because \(failureOfHolders ?? "no further adapter ran")"
-        }
-        holdRenewals()
-        return nil
+        return holdRequests()
+    }
+
+    /// The same for clients without a library, whose holders only have to wait.
+    func releaseLate() -> String? {
+        load.awaitTest(.startIdleHolders, environment.interruption)
+        return succeedPausedHolders() ? nil : Self.lackOfSuccessor
     }
 
     /// Stops holders whose renewals are overdue, just after those have begun. Returns whether any had a successor.
@@ -48,34 +48,6 @@ extension ClusterTrial {
         return hasTakeover
     }
 
-    /// Holds the next sends of busy holders back. Returns false if that can't be done.
-    ///
-    /// A library without sockets has no such sends, so a round needs no successor.
-    private func holdRequests() -> Bool {
-        let end = MonotonicClock.now() + Self.nanosecondsOfRounds
-        for round in 0..<Self.roundsOfHeldRequests {
-            guard prepareRound(before: end) else { return round > 0 }
-            load.awaitTest(.startHoldersForPause, environment.interruption)
-            let isHeld = setHolders(.sendsHeld(passes: []))
-            Pause.milliseconds(Self.millisecondsUntilSend)
-            succeedPausedHolders()
-            guard isHeld else { return false }
-        }
-        return true
-    }
-
-    /// Lets the first sends of idle holders' renewals through, and holds the next ones back.
-    private func holdRenewals() {
-        let end = MonotonicClock.now() + Self.nanosecondsOfRounds
-        for (round, percent) in Self.percentsOfRenewals.enumerated() {
-            guard prepareRound(before: end) else { return }
-            load.awaitTest(.startIdleHolders, environment.interruption)
-            setHolders(.sendsHeld(passes: (1...HolderShifts(plan).spares).map { $0 + round }))
-            load.awaitTest(.awaitRenewals(percent: percent), environment.interruption)
-            succeedPausedHolders()
-        }
-    }
-
     /// Stops holders within their requests. Returns whether enough of them had successors.
     private func pauseBusyHolders() -> Bool {
         let end = MonotonicClock.now() + Self.nanosecondsOfRounds
@@ -90,13 +62,13 @@ extension ClusterTrial {
     }
 
     /// A library may end its process when it has lost a lock. So each round first replaces the spares that have ended.
-    private func prepareRound(before end: UInt64) -> Bool {
+    func prepareRound(before end: UInt64) -> Bool {
         !environment.interruption.isRequested && MonotonicClock.now() < end && setHolders(.sparesStarted)
     }
 
     /// Returns whether a successor held one of their locks when they were resumed.
     @discardableResult
-    private func succeedPausedHolders() -> Bool {
+    func succeedPausedHolders() -> Bool {
         let earlier = load.status().abandonedLocks?.takenInPause ?? 0
         load.awaitTest(.succeedPausedHolders, environment.interruption)
         setHolders(.resumed)

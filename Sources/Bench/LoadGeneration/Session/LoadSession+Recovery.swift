@@ -79,6 +79,22 @@ extension LoadSession {
         testPausedHolders { $0.startIdleHolders(lease: $1.leastLease, at: MonotonicClock.now(), then: $2) }
     }
 
+    package func releaseIdleHolders() {
+        testPausedHolders { holders, _, done in
+            holders.releaseIdleHolders()
+            done()
+        }
+    }
+
+    /// Lets them release too. Their locks then count among the ``AbandonedLocks``, since those releases are to fail.
+    package func abandonIdleHolders() {
+        testPausedHolders { holders, locks, done in
+            locks.adopt(unreleased: holders.releaseIdleHolders(), at: MonotonicClock.now())
+            holders.forgetLocks()
+            done()
+        }
+    }
+
     /// Waits for a part of the time that their locks have been seen to last, so that renewals become overdue.
     package func awaitRenewals(percent: UInt64) {
         testPausedHolders { [self] _, locks, done in

@@ -16,6 +16,8 @@ final class AbandonedLocks {
         case early
         /// The last one of a busy holder.
         case halfDone
+        /// Its release has failed, and its library still runs.
+        case unreleased
     }
 
     private struct Lock {
@@ -97,9 +99,11 @@ final class AbandonedLocks {
         tally.early = locks.count { $0.kind == .early }
         tally.late = locks.count { $0.kind < .early }
         tally.halfDone = locks.count { $0.kind == .halfDone }
+        tally.unreleased = locks.count { $0.kind == .unreleased }
         tally.freed = locks.count(where: \.isFreed)
         tally.refused = refused.count
         tally.refusedHalfDone = refused.count { $0.kind == .halfDone }
+        tally.refusedUnreleased = refused.count { $0.kind == .unreleased }
         tally.contested = contests
         tally.raced = wonRaces
         return tally
@@ -121,7 +125,7 @@ final class AbandonedLocks {
             for rival in standingRivals { rival.start() }
             return busyHolders.start(lease: briefLease)
         }
-        let distances = plan.faults.filter { $0.threatensState || $0.awaitsHolder }.map {
+        let distances = plan.faults.filter { $0.threatensState || $0.stopsClient }.map {
             windowStart - min(now, windowStart) + $0.afterNanoseconds
         }
         let sets: [(lead: UInt64, lease: UInt64)] = [
@@ -185,6 +189,12 @@ final class AbandonedLocks {
 
     /// Their adapters have been killed, so no answer is worth waiting for.
     func stopBusyHolders(at now: UInt64) { busyHolders.close(at: now) }
+
+    func adopt(unreleased: [BusyHolders.Lock], at now: UInt64) {
+        locks += unreleased.map {
+            Lock(number: $0.number, leaseEnd: now + $0.lease, release: $0.release, kind: .unreleased, rival: $0.client)
+        }
+    }
 
     /// Abandons the last locks, which show whether leases from after the faults end. Calls back when all are taken.
     func abandonLast(at now: UInt64, then done: @escaping () -> Void) {

@@ -82,6 +82,21 @@ final class PausedHolders {
         }
     }
 
+    /// Sends the idle holders' releases, and returns their locks.
+    @discardableResult
+    func releaseIdleHolders() -> [BusyHolders.Lock] {
+        var released: [BusyHolders.Lock] = []
+        for place in locks.indices {
+            guard let release = locks[place].release.take() else { continue }
+            release { _ in }
+            let lock = locks[place]
+            released.append(BusyHolders.Lock(number: lock.number, client: lock.client, lease: lease, release: release))
+        }
+        return released
+    }
+
+    func forgetLocks() { locks = [] }
+
     // MARK: During the pause
 
     /// Calls back when each lock has a successor, or has had the time for it.

@@ -70,8 +70,7 @@ final class SideRequests<ProvidedService: Service> {
         else { return nil }
 
         // A rival that waits through a fault would cost the clients of a built-in system their connections.
-        let cutsClients = plan.faults.contains { $0.separatedClients?.isEmpty == false }
-        let mayHaveSplitBrain = plan.isFromFile && (plan.nodes > 1 || cutsClients)
+        let mayHaveSplitBrain = plan.isFromFile && (plan.nodes > 1 || plan.cutsClients)
         let hasRealReplicas = plan.workload.keyPrefix != nil && plan.nodes > 1
         let clients = StakedLocks.rivals(in: plan, among: session.share.clients.count)
         return StakedLocks(

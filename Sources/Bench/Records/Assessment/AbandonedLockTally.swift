@@ -7,11 +7,14 @@ package struct AbandonedLockTally: Sendable, Codable, Equatable {
     package var late = 0
     /// How many were the last ones of busy holders, whose requests a crash may have cut short.
     package var halfDone = 0
+    /// How many had a release that was made to fail.
+    package var unreleased = 0
     /// How many of all have gone to another user.
     package var freed = 0
-    /// How many of the others were last refused to a client that got a free lock, in all and among the half-done ones.
+    /// How many of the others were last refused to a client that got a free lock, in all and of two kinds.
     package var refused = 0
     package var refusedHalfDone = 0
+    package var refusedUnreleased = 0
     /// How many of the freed ones a second rival has got, who asked while the first held them.
     package var contested = 0
     /// How many have gone to one of several rivals that asked at the same moment.
@@ -21,7 +24,7 @@ package struct AbandonedLockTally: Sendable, Codable, Equatable {
 
     package static let empty = AbandonedLockTally()
 
-    package var hasHeldLock: Bool { freed < early + late + halfDone }
+    package var hasHeldLock: Bool { freed < early + late + halfDone + unreleased }
 }
 
 extension PlannedTrial {
@@ -34,14 +37,16 @@ extension PlannedTrial {
     /// Whether holders leave some locks to their leases, if the service's locks end with those.
     package var abandonsLocks: Bool {
         guard !isQuietRepeat else { return hasBusyHolders }
-        return (stakesLocks || (isUsersOwn && faults.contains(where: \.awaitsHolder))) && workload.keyPrefix != nil
+        return (stakesLocks || (isUsersOwn && faults.contains(where: \.stopsClient))) && workload.keyPrefix != nil
     }
 
     /// Whether a fault may keep a user's release from the servers until its lease has ended.
     package var delaysReleases: Bool {
         guard isUsersOwn, !isQuietRepeat else { return false }
-        return pausesHolder || faults.contains { $0.separatedClients?.isEmpty == false }
+        return pausesClient || cutsClients
     }
+
+    package var cutsClients: Bool { faults.contains { $0.separatedClients?.isEmpty == false } }
 
     /// The trial waits for its end, so it is short unless it has to outlast a restart.
     package var leaseOfAbandonedLocks: UInt64 {

@@ -63,6 +63,10 @@ struct Evidence {
         guard let tally = load.abandonedLocks, tally.hasHeldLock else { return nil }
         guard tally.refused > 0 else { return "not even free locks were granted when the end of leases was tested" }
         let time = DurationText.write(record.plan.patienceWithAbandonedLocks)
+        guard tally.refusedUnreleased < tally.refused else {
+            return
+                "a release failed, and that lock was still held \(time) after its lease; the library may go on renewing it"
+        }
         let cause =
             record.plan.hasBusyHolders
             ? "a fault cut a request for a lock short" : "a client was killed within a request for a lock"

@@ -27,7 +27,7 @@ package struct HolderShifts: Equatable {
         width = plan.hasBusyHolders ? 0 : bounds.width
         standingRivals = plan.hasBusyHolders && !plan.isDrill ? min(plan.nodes, PlannedTrial.standingRivals.count) : 0
         spares = bounds.spares + standingRivals
-        areKilled = !plan.stakesLocks && !plan.pausesHolder
+        areKilled = !plan.stakesLocks && !plan.pausesClient
         let faults = plan.faults
         let crashes = faults.indices.filter { faults[$0].command != nil || faults[$0].form?.killedNode != nil }
         // A node that rejoins may lose the leases that it has missed.

@@ -11,6 +11,12 @@ extension TimedFault {
     package var namesHolder: Bool { Self.verb(onHolderIn: text) != nil }
     package var awaitsHolder: Bool { namesHolder && form?.isEnding == false }
 
+    /// Whether it pauses or kills a client, which may be a holder.
+    package var stopsClient: Bool {
+        guard case .client(_, let fault)? = form else { return false }
+        return fault == .pause || fault == .kill
+    }
+
     /// The fault's text with a client in place of `holder`.
     package func text(holder client: Int) -> String { Self.verb(onHolderIn: text).map { "\($0) c\(client)" } ?? text }
 }
@@ -21,5 +27,7 @@ extension PlannedTrial {
         faults.contains { if case .client? = $0.form { true } else { false } }
     }
 
-    package var pausesHolder: Bool { faults.contains { $0.awaitsHolder && $0.form == .client(0, .pause) } }
+    package var pausesClient: Bool {
+        faults.contains { if case .client(_, .pause)? = $0.form { true } else { false } }
+    }
 }

@@ -57,7 +57,7 @@ struct ViolationStory {
         let further = "Clients from c\(plan.clients) on are coordbench's own testers."
         if users.contains(where: PlannedTrial.usersAfterPause.contains) {
             return "After the load, coordbench paused an earlier holder of this lock until its lease had ended. "
-                + "Does the library take two steps to acquire, renew or release, or ignore the owner? \(further) "
+                + "Does the library take two steps to acquire, renew or release, or ever ignore the owner? \(further) "
         }
         if users.contains(where: PlannedTrial.usersOfLateRelease.contains) {
             return "An earlier holder released this lock after its lease. A release must check the owner. \(further) "

@@ -33,7 +33,7 @@ extension DescribedServers {
         let started = try Adapters(
             command, in: system.file.folder, environments: environments,
             clients: system.clientsWithAdapters(in: request.plan), holders: system.shiftsOfHolders(in: request.plan),
-            holdsSends: request.plan.delaysReleases && system.file.watchesConnections && CallFilter.obstacle == nil,
+            holdsRequests: request.plan.delaysReleases && system.file.watchesConnections && CallFilter.obstacle == nil,
             hosts: layout?.hostNetwork,
             filter: filterOfAdapters.value, request, isOneSocket: isOneSocket)
         adapters.set(started)

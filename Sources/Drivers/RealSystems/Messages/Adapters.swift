@@ -29,10 +29,10 @@ final class Adapters: @unchecked Sendable {  // only the trial's thread uses the
     ///   - environments: the variables of each node's adapter.
     ///   - clients: how many have adapters of their own. These have the places after the nodes'.
     ///   - shifts: those for abandoned locks; nil if there are none.
-    ///   - holdsSends: whether their spares get a ``SendHold``.
+    ///   - holdsRequests: whether their spares get a ``RequestHold``.
     init(
         _ command: String, in folder: String, environments: [[String: String]], clients: Int,
-        holders shifts: HolderShifts?, holdsSends: Bool, hosts: NamespaceNetwork?,
+        holders shifts: HolderShifts?, holdsRequests: Bool, hosts: NamespaceNetwork?,
         filter: CallFilter?, _ request: DeploymentRequest, isOneSocket: Bool
     ) throws {
         let logs = hosts?.folder ?? request.folder
@@ -62,7 +62,7 @@ final class Adapters: @unchecked Sendable {  // only the trial's thread uses the
         start = { try startUnderFilter($0, filter) }
         holders = try shifts.map {
             try HolderAdapters(
-                $0, firstPlace: required.count, on: network, filter: filter, holdsSends: holdsSends,
+                $0, firstPlace: required.count, on: network, filter: filter, holdsRequests: holdsRequests,
                 start: startUnderFilter)
         }
         for place in required { groups.append(try start(place)) }

@@ -11,6 +11,8 @@ import Records
 final class HolderAdapters: @unchecked Sendable {  // only the trial's thread uses the processes
     /// How long the other spares may take once one is ready. That of a dead node may never be.
     private static let graceNanoseconds = UInt64.seconds(1)
+    /// How long a hold may take to meet a call of any spare, and then of the others.
+    private static let strikeNanoseconds = (any: UInt64.seconds(2), others: UInt64.milliseconds(100))
     /// Libraries differ in how soon they send a request.
     private static let nudges: [UInt64] = [100, 200, 400, 700, 1_200, 2_500].map(UInt64.microseconds)
 
@@ -18,9 +20,9 @@ final class HolderAdapters: @unchecked Sendable {  // only the trial's thread us
     private let network: MessageNetwork
     private let startGroup: (_ place: Int, CallFilter?) throws -> ProcessGroup
     private let filterOfShifts: CallFilter?
-    /// Nil unless the spares' sends can be held.
+    /// Nil unless the spares' requests can be held.
     private let filterOfSpares: CallFilter?
-    private let sendHold = SendHold()
+    private let requestHold = RequestHold()
     /// The places of all shifts, and those of the spares.
     private let ofShifts: Range<Int>
     private let ofSpares: Range<Int>
@@ -33,14 +35,14 @@ final class HolderAdapters: @unchecked Sendable {  // only the trial's thread us
 
     /// - Parameter filter: that of all other adapters.
     init(
-        _ shifts: HolderShifts, firstPlace: Int, on network: MessageNetwork, filter: CallFilter?, holdsSends: Bool,
+        _ shifts: HolderShifts, firstPlace: Int, on network: MessageNetwork, filter: CallFilter?, holdsRequests: Bool,
         start: @escaping (_ place: Int, CallFilter?) throws -> ProcessGroup
     ) throws {
         self.shifts = shifts
         self.network = network
         startGroup = start
         filterOfShifts = filter
-        filterOfSpares = holdsSends ? try CallFilter([sendHold] + (filter?.watchers ?? []), loop: nil) : nil
+        filterOfSpares = holdsRequests ? try CallFilter([requestHold] + (filter?.watchers ?? []), loop: nil) : nil
         ofShifts = firstPlace..<firstPlace + shifts.adapters
         ofSpares = ofShifts.upperBound..<firstPlace + shifts.allAdapters
     }
@@ -89,25 +91,31 @@ final class HolderAdapters: @unchecked Sendable {  // only the trial's thread us
         case .sparesStarted: try startSpares(within: patience)
         case .sparesStopped(let count): send(SIGSTOP, to: readySpares.value.prefix(count))
         case .sparesNudged: nudgeSpares()
-        case .sendsHeld(let passes): try holdSends(passes: passes)
+        case .requestsHeld(let passes): try holdRequests(passes.map(RequestHold.Lead.passes))
+        case .requestsFailing(let counts): try holdRequests(counts.map(RequestHold.Lead.failures))
+        case .requestsStruck: try awaitStrikes()
+        case .requestsFreed: requestHold.end()
         case .sparesKilled: killSpares()
         }
     }
 
     private func resume() {
-        sendHold.end()
+        requestHold.end()
         send(SIGCONT, to: ofShifts.lowerBound..<ofSpares.upperBound)
     }
 
-    private func holdSends(passes: [Int]) throws {
-        guard filterOfSpares != nil else {
-            throw DeploymentError(CallFilter.obstacle ?? "'watch-connections' is off")
-        }
-        var byAdapter: [Int: Int] = [:]
-        for (position, place) in readySpares.value.enumerated() {
-            byAdapter[Links.adapter(at: place)] = position < passes.count ? passes[position] : 0
-        }
-        sendHold.begin(passes: byAdapter)
+    private func holdRequests(_ leads: [RequestHold.Lead]) throws {
+        guard filterOfSpares != nil else { throw DeploymentError(CallFilter.obstacle ?? "'watch-connections' is off") }
+        let adapters = readySpares.value.map(Links.adapter(at:))
+        requestHold.begin(Dictionary(uniqueKeysWithValues: zip(adapters, leads)))
+    }
+
+    private func awaitStrikes() throws {
+        let patience = Patience(nanoseconds: Self.strikeNanoseconds.any) { false }
+        while requestHold.struckAdapters == 0, !patience.isOver { Pause.milliseconds(2) }
+        let grace = Patience(nanoseconds: Self.strikeNanoseconds.others) { false }
+        while requestHold.struckAdapters < readySpares.value.count, !grace.isOver { Pause.milliseconds(2) }
+        if requestHold.struckAdapters == 0 { throw DeploymentError("the library made no call that could be struck") }
     }
 
     private func relieve() {

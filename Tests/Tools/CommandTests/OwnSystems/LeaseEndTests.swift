@@ -140,6 +140,30 @@ struct LeaseEndTests {
         #expect(record.verdict.isViolated && text.contains("ignore the owner"), "\(text)")
     }
 
+    @Test("so is one that ignores the owner only after a failure", .enabled(if: Tier.isAll))
+    func forcedRelease() async throws {
+        let (record, text) = try await run(
+            way: "forcing", client: Self.renewing, nodes: 1, flags: "--fault '1s partition c0|rest for 500ms'")
+        #expect(record.verdict.isViolated, "\(text)")
+    }
+
+    @Test("a library that renews a lock after a failed release gets no pass", .enabled(if: Tier.isAll))
+    func failedRelease() async throws {
+        // With so light a load, the cut itself hardly ever meets a release.
+        let flags = "--think 300ms --lease 1s --timeout 3s --fault '1s partition c0|rest for 1s'"
+        let (record, text) = try await run(way: "clinging", client: Self.renewing, nodes: 1, flags: flags)
+        #expect(record.verdict.reason?.contains(/a release failed|never granted again/) == true, "\(text)")
+    }
+
+    @Test(
+        "the pause of a named client tests late releases too", .enabled(if: Tier.isAll),
+        arguments: [renewing, requests(lease: "$LEASE_MS")])
+    func namedClient(client: String) async throws {
+        let (record, text) = try await run(
+            way: "careless", client: client, nodes: 1, flags: "--fault '1s pause c0 for 500ms'")
+        #expect(record.verdict.isViolated, "\(text)")
+    }
+
     @Test("without the filter, a pass says that no request was held back", .enabled(if: Tier.isAll))
     func unfilteredRelease() async throws {
         let (record, text) = try await run(
@@ -161,6 +185,15 @@ struct LeaseEndTests {
     func soundRelease(way: String) async throws {
         let (record, text) = try await run(
             way: way, client: Self.renewing, flags: "--fault '1s pause holder for 200ms'")
+        #expect(record.verdict.isCorrect && record.untested == nil, "\(text)")
+    }
+
+    @Test(
+        "sound clients pass the tests that follow a cut", .enabled(if: Tier.isAll),
+        arguments: [renewing, requests(lease: "$LEASE_MS")])
+    func soundInCut(client: String) async throws {
+        let (record, text) = try await run(
+            way: "sound", client: client, nodes: 1, flags: "--lease 3s --fault '1s partition c0|rest for 500ms'")
         #expect(record.verdict.isCorrect && record.untested == nil, "\(text)")
     }
 

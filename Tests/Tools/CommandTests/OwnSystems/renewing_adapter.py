@@ -4,6 +4,8 @@ If $WAY is `late`, the first request waits for 1.5 s. If it is `steps`, a lock g
 If it is `checking`, a release asks who holds the lock, and then frees it whoever does.
 If it is `timing`, a release frees the lock whoever holds it, unless the clock says that the lease has ended.
 If it is `overwriting`, each renewal asks that, and then takes the lock whoever holds it.
+If it is `forcing`, a release that has failed is followed by one that ignores the owner.
+If it is `clinging`, a lock is renewed for ever after its release has failed.
 If it is `quitting`, the process ends after a pause of two seconds.
 """
 
@@ -20,6 +22,7 @@ heartbeat = Path(f"heartbeat-{os.getpid()}")
 heartbeat.touch()
 held = {}
 ends = {}
+lost = set()
 
 
 def renew():
@@ -30,7 +33,7 @@ def renew():
         heartbeat.touch()
         for request, due in list(held.values()):
             if time.monotonic() > due and not put(request, "mine") and request["owner"] in held:
-                put(request, f"={request['lease_ms']}")
+                put(request, ("=" if os.environ["WAY"] == "overwriting" else "+") + str(request["lease_ms"]))
                 keep(request)
 
 
@@ -38,9 +41,25 @@ def keep(request):
     held[request["owner"]] = (request, time.monotonic() + request["lease_ms"] / 3000)
 
 
+def release_or_cling(request):
+    if request["owner"] not in held or request["owner"] in lost:
+        return {"type": "error", "code": 0}
+    refusal = put(request, "0")
+    if refusal.get("code") == 0:
+        lost.add(request["owner"])
+    else:
+        del held[request["owner"]]
+    return refusal
+
+
 def ask(request):
+    if request["type"] == "release" and os.environ["WAY"] == "clinging":
+        return release_or_cling(request)
     held.pop(request["owner"], None)
-    if request["type"] == "acquire" and os.environ["WAY"] == "overwriting":
+    if request["type"] == "release" and os.environ["WAY"] == "forcing":
+        refusal = put(request, "0")
+        return put(request, "force") if refusal.get("code") == 0 else refusal
+    if request["type"] == "acquire" and os.environ["WAY"] in ("overwriting", "clinging"):
         refusal = put(request, request["lease_ms"])
         if not refusal:
             keep(request)

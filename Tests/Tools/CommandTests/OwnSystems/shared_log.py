@@ -25,7 +25,7 @@ $WAY says what a restarted node lacks of the rows that it had applied:
 
 A lease is a number of milliseconds, `none`, or `heartbeat-ID` for 3 s from that file's latest change.
 `+` before a number gives the holder's lock that lease, and `=` takes the lock from any holder.
-`mine` asks whether the sender holds the lock.
+`mine` asks whether the sender holds the lock, and `force` frees it whoever does.
 """
 
 import fcntl
@@ -131,6 +131,8 @@ def take_or_release(key, owner, lease_ms):
         return ({key: None}, (200, "")) if is_allowed else ({}, (409, ""))
     if lease_ms.startswith("="):
         return {key: (owner, time.time() + int(lease_ms[1:]) / 1000)}, (200, "")
+    if lease_ms == "force":
+        return {key: None}, (200, "")
     if lease_ms == "mine":
         return {}, (200 if holder == owner else 409, "")
     if lease_ms.startswith("+"):

@@ -1,0 +1,84 @@
+import CSeccomp
+import Glibc
+import Records
+
+/// Holds back what adapters send or change in files, so that it happens long after a library has decided on it.
+///
+/// A signal would have to strike in the microseconds between a library's last check and its call.
+final class RequestHold: CallWatcher {
+    /// What becomes of an adapter's next calls. All that follow those wait.
+    enum Lead {
+        case passes(Int)
+        /// Sends fail as on a broken connection. Files aren't touched meanwhile.
+        case failures(Int)
+    }
+
+    private enum Target { case connection, file, unknown }
+
+    private struct State {
+        /// By each adapter's number in ``Links``. The calls of the others go through.
+        var leads: [Int: Lead] = [:]
+        var held: [HeldCall] = []
+        /// The adapters of which a call has failed or waits.
+        var struck: Set<Int> = []
+    }
+
+    private let state = Guarded(State())
+
+    var watchedCalls: UInt32 { CSECCOMP_REQUESTS }
+
+    /// How many adapters have had a call fail or wait since the hold began.
+    var struckAdapters: Int { state.value.struck.count }
+
+    func begin(_ leads: [Int: Lead]) {
+        state.update { $0.leads = leads }
+    }
+
+    func end() {
+        state.update { state in
+            for call in state.held { call.release() }
+            state = State()
+        }
+    }
+
+    func take(_ call: HeldCall) -> Bool {
+        guard [CSECCOMP_WRITE, CSECCOMP_CHANGE_OF_NAME].contains(call.facts.kind) else { return false }
+        var isTaken = false
+        state.update { state in
+            guard let lead = state.leads[call.member], let target = Self.target(of: call) else { return }
+            switch lead {
+            case .passes(0), .failures(0):
+                state.held.append(call)
+            case .passes(let count):
+                state.leads[call.member] = .passes(count - 1)
+                return
+            case .failures(let count):
+                guard target == .connection else { return }
+                state.leads[call.member] = .failures(count - 1)
+                call.answer(error: ECONNRESET)
+            }
+            state.struck.insert(call.member)
+            isTaken = true
+        }
+        return isTaken
+    }
+
+    /// Nil for a call by which one thread only wakes another.
+    private static func target(of call: HeldCall) -> Target? {
+        guard call.facts.kind == CSECCOMP_WRITE else { return .file }
+        guard let name = AtomicFile.linkTarget("/proc/\(call.facts.thread)/fd/\(call.facts.descriptor)") else {
+            return .unknown
+        }
+        if name.hasPrefix("/") { return .file }
+        return name.hasPrefix("socket:") && !isOnSocketPair(call) ? .connection : nil
+    }
+
+    private static func isOnSocketPair(_ call: HeldCall) -> Bool {
+        guard let socket = call.copySocket() else { return false }
+        defer { close(socket) }
+        var peer = sockaddr()
+        var length = socklen_t(MemoryLayout<sockaddr>.size)
+        // Its peer has a family, and no name.
+        return getpeername(socket, &peer, &length) == 0 && length == MemoryLayout<sa_family_t>.size
+    }
+}

@@ -1,0 +1,65 @@
+import Deployments
+import Foundation
+import Testing
+import Tier
+
+@testable import RealSystems
+
+@Suite(
+    "An adapter's requests are held back", .needs("python3"), .enabled(if: CallFilter.obstacle == nil), .takingTurns,
+    .timeLimit(.minutes(2)))
+struct RequestHoldTests {
+    /// After each step it prints whether that came before or after the hold's end.
+    private static let script = """
+        import os, socket
+        listener = socket.create_server(('127.0.0.1', 0))
+        connection = socket.create_connection(listener.getsockname())
+        near, far = socket.socketpair()
+        reading, writing = os.pipe()
+        open('lock', 'w').close()
+        steps = [
+            lambda: connection.send(b'request'),
+            lambda: near.send(b'wake up'),
+            lambda: os.write(writing, b'wake up'),
+            lambda: os.unlink('lock'),
+            lambda: os.write(connection.fileno(), b'request'),
+        ]
+        for step in steps:
+            try:
+                step()
+                print('after' if os.path.exists('ended') else 'before', flush=True)
+            except ConnectionResetError:
+                print('failed', flush=True)
+        """
+
+    @Test(
+        "sends and changes of files wait after the ones that pass or fail",
+        arguments: [
+            (.passes(1), "before before before after after"), (.passes(2), "before before before before after"),
+            (.failures(1), "failed before before after after"),
+        ] as [(RequestHold.Lead, String)])
+    func hold(lead: RequestHold.Lead, expected: String) async throws {
+        let folder = FileManager.default.temporaryDirectory.appending(path: "request-hold-\(UUID())")
+        try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
+        defer { try? FileManager.default.removeItem(at: folder) }
+        try Self.script.write(to: folder.appending(path: "sender.py"), atomically: true, encoding: .utf8)
+        let output = folder.appending(path: "output")
+        let lines = { (try? String(contentsOf: output, encoding: .utf8))?.split(separator: "\n") ?? [] }
+
+        let hold = RequestHold()
+        let filter = try #require(try CallFilter([hold], loop: nil))
+        defer { filter.stop() }
+        hold.begin([7: lead])
+        let sender = try filter.start(7) {
+            try ProcessGroup("python3 -B sender.py", in: folder.path, output: output.path, environment: [:])
+        }
+        let early = expected.split(separator: " ").count { $0 != "after" }
+        while lines().count < early || hold.struckAdapters == 0, sender.status == nil {
+            try await Task.sleep(for: .milliseconds(20))
+        }
+        try Data().write(to: folder.appending(path: "ended"))
+        hold.end()
+        while sender.status == nil { try await Task.sleep(for: .milliseconds(5)) }
+        #expect(lines().joined(separator: " ") == expected)
+    }
+}
