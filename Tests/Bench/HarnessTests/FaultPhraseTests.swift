@@ -61,7 +61,7 @@ struct FaultPhraseTests {
             ("1s partition clients|servers", "'partition c0,c1|rest'"), ("1s kill majority", "'0,1'"),
             ("1s partition clients|rest", "'partition c0,c1|rest'"),
             ("1s delay leader 9ms", "'delay 0>1 9ms'"), ("1s kill 0-1", "'0,1'"),
-            ("1s stop leader", "'pause' to freeze it"),
+            ("1s power-off", "'power-off all for 1s'"), ("1s stop leader", "'pause' to freeze it"),
             ("1s delay leader>rest 9ms", "'delay 0>1 9ms'"), ("1s slow disk followers x2", "'slow disk 1,2 x2'"),
         ])
     func nearMiss(script: String, advice: String) {

@@ -39,10 +39,13 @@ extension MatrixExpansion {
             guard trial.subject.hasConnections, !trial.runsInSimulator else {
                 return "a command needs servers on sockets, and \(trial.variant) has none in this trial"
             }
+        } else if trial.subject.sharesServers, fault.stopsClient {
+            return
+                "faults of clients need servers that coordbench starts; give the file a 'start', and leave connect out"
         } else if !trial.subject.startsNodes {
             return trial.subject.sharesServers
                 ? "coordbench strikes only nodes that it starts; strike yours with a command, as in '10s run: COMMAND', or leave connect out"
-                : "\(trial.variant) has no nodes to inject a fault into"
+                : "\(trial.variant) has no servers to inject a fault into"
         }
         guard fault.afterNanoseconds >= trial.windowNanoseconds else { return nil }
         return "'\(fault.text)' would occur after the window's end; it needs a --duration of more than "

@@ -27,10 +27,13 @@ public struct FaultTextError: Error, Sendable, Hashable, CustomStringConvertible
 
     /// A role that no node of the system has.
     init(unknownRole role: String, in text: String, roles: [String]) {
+        guard !["majority", "minority"].contains(role) else {
+            description = "'\(text)' doesn't say which nodes form the \(role); name each node, as in '0,1'"
+            return
+        }
         let others = roles.isEmpty ? "" : " or one of \(roles.joined(separator: ", "))"
         let advice =
             switch role {
-            case "majority", "minority": "name each node, as in '0,1'"
             case "clients" where text.hasPrefix("partition"):
                 "name the clients by their numbers, as in 'partition c0,c1|rest'"
             default: "write a node's number" + others
@@ -175,7 +178,11 @@ private struct FaultReader {
     let example: String
     let nodeOfRole: ((String) -> NodeID)?
 
-    var wanted: FaultTextError { FaultTextError(text, "write it as '\(example)'") }
+    var wanted: FaultTextError {
+        // Only a restart can show a lost write.
+        let advice = example == "power-off 0" ? "power-off all for 1s" : example
+        return FaultTextError(text, "write it as '\(advice)'")
+    }
 
     private func isRole(_ word: Substring) -> Bool {
         nodeOfRole != nil && word.first?.isLetter == true && word.allSatisfy { $0.isLetter || $0 == "-" }

@@ -160,10 +160,12 @@ extension SystemSetup {
         }
         // A lock may end with its holder's connection, and the history has that end only for the hold that was awaited.
         let kills = plan.faults.filter { if case .client(_, .kill)? = $0.form { true } else { false } }
-        if !kills.isEmpty,
-            !kills.allSatisfy(\.namesHolder) || plan.inFlight > 1 || plan.faults.contains(where: \.threatensState)
-        {
-            return "only 'kill holder' kills one of its clients, with --in-flight 1 and without cuts or faults of nodes"
+        if !kills.isEmpty {
+            if !kills.allSatisfy(\.namesHolder) { return "only 'kill holder' kills one of its clients" }
+            if plan.inFlight > 1 { return "'kill holder' needs --in-flight 1" }
+            if plan.faults.contains(where: \.threatensState) {
+                return "'kill holder' doesn't go with cuts or faults of nodes"
+            }
         }
         if clientsWithAdapters(in: plan) > Adapters.mostOfClients {
             return "each client needs an adapter of its own to be paused, killed or cut off, "
