@@ -34,6 +34,13 @@ extension TrialRecord {
     /// Whether the errors of a fault have outlasted the window. That fault does explain them.
     package var hasErrorsAfterWindow: Bool { isServedLate || endsWithSomeFailures }
 
+    package var warningOfBusyAdapters: String {
+        "the adapters of \(plan.variant) are its main bottleneck: the machine was busy, and they used more of it than "
+            + "the nodes"
+    }
+
+    package var hasBusyAdapters: Bool { warnings.contains(warningOfBusyAdapters) }
+
     /// The reasons for which reports put the trial's figures in doubt. Exit codes and columns follow ``validity``.
     package var doubts: [Validity.Reason] {
         // A broken invariant ends a simulated trial, which is its result.

@@ -105,7 +105,9 @@ enum Doubts {
     /// The servers' error messages, except where errors are expected: under faults, and when a search overloads them.
     private static func causes(_ records: [TrialRecord]) -> [Sentence] {
         let unexpected = records.filter { record in
-            record.plan.faults.isEmpty && record.plan.search == nil
+            // The servers may have recovered from a drill, and refuse the clients for another reason.
+            if !record.plan.connect.isEmpty, record.endsWithSomeFailures { return true }
+            return record.plan.faults.isEmpty && record.plan.search == nil
                 && (!record.plan.connect.isEmpty || record.arrivals.completed < record.arrivals.offered)
         }
         let errors = ServerErrorRecord.joined(unexpected.flatMap { $0.serverErrors ?? [] }).sorted {
@@ -125,7 +127,9 @@ enum Doubts {
     }
 
     private static func unproved(_ records: [TrialRecord]) -> [Sentence] {
-        let reasons = records.unproved.compactMap(\.verdict.reason)
+        let reasons = records.unproved.compactMap { record in
+            record.verdict.reason.map { record.isInterrupted && !$0.contains("interrupt") ? "interrupted; \($0)" : $0 }
+        }
         guard let first = reasons.first else { return [] }
         let others = Set(reasons).count > 1 ? ", for example" : ""
         return [doubt("\(of(reasons.count, records.count, isFirst: true)) can't be proved correct\(others): \(first).")]

@@ -80,6 +80,9 @@ struct Conclusion {
             var text = "\(labels.list([best])) was fastest, \(lead.amount(than: labels.list([second])))"
             let isNoWeaker = Set(best.records[0].promiseParts).isSuperset(of: second.records[0].promiseParts)
             text += isNoWeaker ? "." : best.records[0].promise.map { "; it promises \($0)." } ?? "."
+            if second.records.contains(where: \.hasBusyAdapters) {
+                text += " But \(labels.list([second])) was held back by its adapters."
+            }
             if case .undecided(let close, _) = Ranking(others(than: [best]), among: contest.rows.count).outcome {
                 text += " " + tie(of: close)
             }

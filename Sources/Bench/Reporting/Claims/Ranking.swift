@@ -48,7 +48,7 @@ struct Ranking {
         let ranked = rows.filter(isEligible).map { (row: $0, rate: Figure.throughput.reading(of: $0)?.middle ?? 0) }
             .sorted { $0.rate > $1.rate }
         guard ranked.count > 1 else {
-            return .notComparable(reason: "that takes two rows that are valid and not violated")
+            return .notComparable(reason: "that takes two rows without a violation or a doubt, apart from noise")
         }
         let pairLevel = 1 - (1 - level) / Double(count * (count - 1) / 2)
         var leads: [Lead] = []

@@ -138,7 +138,7 @@ struct Setting: Sendable {
         case .think:
             Setting(
                 "think", cell: { $0.thinkText == "0" ? nil : $0.thinkText },
-                phrase: { $0.thinkText == "0" ? nil : "pause \($0.thinkText)" },
+                phrase: { $0.thinkText == "0" ? nil : "think time \($0.thinkText)" },
                 number: { Double($0.think.meanNanoseconds) })
         case .mix:
             Setting(

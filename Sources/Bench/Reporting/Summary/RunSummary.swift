@@ -49,6 +49,10 @@ struct RunSummary {
             return Sentence(
                 text: "\(part(down)) ended while some operations failed. No answer was wrong.", tone: .doubt)
         }
+        if down > 0, records.count(where: \.isServedLate) == down {
+            return Sentence(
+                text: "\(part(down)) had full service again only after the window. No answer was wrong.", tone: .doubt)
+        }
         if down > 0 {
             return Sentence(text: "\(part(down)) ended before service was back. No answer was wrong.", tone: .doubt)
         }
@@ -154,7 +158,8 @@ struct RunSummary {
             + LockFailureTable.briefAnswer(of: results.run.lockFailures ?? [])
             + (doubts ?? []) + Doubts.besidesValidity(for: results, explainsVerdicts: results.records.count > 1)
             + Doubts.brief(for: results.records).map { Sentence(text: $0) } + pointers + ending
+        let invitation = "To run the \(stories.count > 1 ? "first " : "")violated trial again:"
         return (sentences.isEmpty ? [] : [.sentences(sentences)])
-            + stories.prefix(Self.mostStories.told).map { .command("To run the violated trial again:", $0.command) }
+            + stories.prefix(Self.mostStories.told).map { .command(invitation, $0.command) }
     }
 }

@@ -65,10 +65,18 @@ struct SingleRun {
         let hasAnomalies = Figure.anomalies.reading(of: row)?.high ?? 0 > 0 && !row.verdict.isViolated
         let texts = [
             row.firstFault.map { effect(of: $0, unlessHarmless: outage.noOutage) }, kindOfOutage, lostRequests,
-            laterFaults, outage.overload,
+            hiddenStall, laterFaults, outage.overload,
             hasAnomalies ? conclusion(.anomalies).anomalies.map { "\($0) Its promise allows that." } : nil,
+            wrongSums,
         ]
         return texts.compactMap(\.self).map { Sentence(text: $0) }
+    }
+
+    private var hidesStall: Bool { row.repetitions.contains { $0.hidesStall(atQuantile: 0.99) } }
+
+    /// Explains a tail of the latency that is far shorter than the outage.
+    private var hiddenStall: String? {
+        hidesStall ? "p99 leaves the outage out, because a waiting client sends nothing. --rate shows it." : nil
     }
 
     /// Explains a tail of the latency that is far longer than the outage.
@@ -76,6 +84,13 @@ struct SingleRun {
         guard !record.plan.faults.isEmpty, let wait = record.waitForLostRequests else { return nil }
         return
             "Some requests from an outage got no answer, and their users waited \(HumanUnits.duration(Double(wait)))."
+    }
+
+    private var wrongSums: String? {
+        guard let share = Figure.dirtyAudits.reading(of: row), share.middle > 0, row.verdict.isCorrect else {
+            return nil
+        }
+        return "\(share.number) of the audits saw a half-done transfer. Its promise allows that."
     }
 
     private var laterFaults: String? {
@@ -177,8 +192,8 @@ struct SingleRun {
         let isWhole = hold.nanoseconds >= hold.outage.nanoseconds && hold.outageOfLoss != nil
         let part = isWhole ? "All of \(outage)" : "Of \(outage), \(time)"
         let own = hold.outageOfLoss.map { " Full service returned \(HumanUnits.duration(Double($0))) after the loss." }
-        return " \(part) came before the loss, while coordbench held syncs back. The percentiles include that hold."
-            + (own ?? "")
+        let tail = hidesStall ? "" : " The percentiles include that hold."
+        return " \(part) came before the loss, while coordbench held syncs back." + tail + (own ?? "")
     }
 
     var timeline: [Block] {

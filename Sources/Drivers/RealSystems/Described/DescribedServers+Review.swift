@@ -98,10 +98,7 @@ extension DescribedServers {
             let host = record.hostActivity,
             host.idleNanoseconds < host.totalNanoseconds / 4
         {
-            seen.notes.append(
-                "the adapters of \(record.plan.variant) are its main bottleneck: the machine was busy, and they used "
-                    + "\(percent(sum)), more than the nodes"
-            )
+            seen.notes.append(record.warningOfBusyAdapters)
         }
     }
 }

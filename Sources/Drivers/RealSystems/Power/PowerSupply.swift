@@ -160,7 +160,7 @@ final class PowerSupply: CallWatcher {
 
     var notes: [String] {
         guard let time = state.value.longestNanoseconds.map(Quantity.describe(nanoseconds:)) else { return [] }
-        let held = "power-off slowed the nodes' syncs for \(time) before they died, which latencies include"
+        let held = "in the last \(time) before the nodes died, power-off slowed or held their syncs"
         let writes = state.value.evidence.writes
         let followed = writes < 2 ? "" : "; it checked the syncs of \(writes) writes"
         return [held + followed] + (hasDeniedRing ? [Self.ringNote] : [])

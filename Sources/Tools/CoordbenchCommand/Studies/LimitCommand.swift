@@ -41,7 +41,7 @@ struct LimitCommand: ParsableCommand {
               violated      a checker found a violation
               'p99 > 50ms'  a threshold on a metric is met
 
-            The load is light unless flags or the varied setting say otherwise: 4 clients that pause 10 ms between \
+            The load is light unless flags or the varied setting say otherwise: a few clients that wait between \
             operations. The exit code is 5 if the condition holds everywhere, nowhere, or not on one side only.
             """)
 

@@ -65,6 +65,12 @@ struct SummaryTests {
         #expect(records.boards[0].rows.contains(where: \.isWinner) == expected.contains("was fastest"))
     }
 
+    @Test("a lead over a system that its adapters have held back says so")
+    func busyAdapters() {
+        let slow = Self.row("mine", 10_000).with { $0.warnings = [$0.warningOfBusyAdapters] }
+        #expect([Self.row("zab", 20_000), slow].boards[0].conclusion.hasSuffix("mine was held back by its adapters."))
+    }
+
     @Test("a winner that promises less says so")
     func weakerWinner() {
         let (fast, slow) = (Self.row("zab", 20_000).with { $0.promise = "sequential" }, Self.row("raft", 10_000))
@@ -107,6 +113,24 @@ struct SummaryTests {
         #expect(!(try Report.render([struck].results, format: .markdown)).contains("relied upon"))
         #expect(!struck.validity.isValid, "columns and exit codes follow this")
         #expect([struck.with { $0.validity.refuse(.generatorLimited, "late") }].glance.contains("Generator-limited"))
+    }
+
+    @Test("service that returns after the window isn't called missing")
+    func lateService() throws {
+        let late = TrialRecord.made("raft").with {
+            $0.validity.refuse(.errors, "service came back only after the window")
+        }
+        let struck = try late.struck("kill leader", as: "kill 0", role: "leader", outage: 400_000_000)
+        #expect([struck].glance.contains("had full service again only after the window"))
+    }
+
+    @Test("a saga's wrong sums are explained")
+    func wrongSums() {
+        let saga = TrialRecord.made("saga", family: .commit, mix: "transfer").with {
+            $0.setExtra("dirty_audits_share", 0.8)
+        }
+        #expect([saga].glance.contains("80 % of the audits saw a half-done transfer"))
+        #expect(![saga.violated].glance.contains("allows that"))
     }
 
     @Test("nothing is concluded from a fault that didn't happen")
