@@ -1,3 +1,4 @@
+import Measurement
 import Testing
 
 @testable import RealSystems
@@ -7,27 +8,35 @@ struct AdapterBacklogTests {
     private static let writes = AdapterBacklog.Lane(adapter: 0, isRead: false)
 
     private static var stalled: AdapterBacklog {
-        var backlog = AdapterBacklog(probeNanoseconds: 100)
-        for _ in 0..<AdapterBacklog.mostOverdue { backlog.noteTimeout(in: writes) }
+        var backlog = AdapterBacklog()
+        for _ in 0..<16 { backlog.noteTimeout(in: writes, at: 0) }
         _ = backlog.admits(to: writes, at: 0)
         return backlog
     }
 
-    @Test("it gets one request for each timeout, and the other lanes get all")
+    @Test("a minute's stall adds few requests, and its end shows soon")
     func probes() {
         var backlog = Self.stalled
-        backlog.noteSuccess(in: AdapterBacklog.Lane(adapter: 0, isRead: true))
-        let admitted = (1...300).filter { backlog.admits(to: Self.writes, at: $0) }
-        #expect(admitted == [100, 200, 300])
-        let isOtherServed = backlog.admits(to: AdapterBacklog.Lane(adapter: 1, isRead: false), at: 301)
+        let admitted = (1...60_000).filter { backlog.admits(to: Self.writes, at: .milliseconds($0)) }
+        #expect((30...50).contains(admitted.count) && backlog.hasWithheld)
+        #expect(zip(admitted, admitted.dropFirst()).allSatisfy { $1 - $0 <= max($0, 1_000) / 8 + 1 })
+        let isOtherServed = backlog.admits(to: AdapterBacklog.Lane(adapter: 0, isRead: true), at: 1)
         #expect(isOtherServed)
     }
 
-    @Test("a late answer or a success lets requests go out at once", arguments: [false, true])
+    @Test("a success at another shard frees only its own place")
+    func shard() {
+        var backlog = Self.stalled
+        backlog.noteAnswer(in: Self.writes, isLate: false, isSuccess: true)
+        let admitted = (1...3).filter { backlog.admits(to: Self.writes, at: $0) }
+        #expect(admitted == [1])
+    }
+
+    @Test("late answers or many successes end the stall", arguments: [false, true])
     func recovery(isLate: Bool) {
         var backlog = Self.stalled
-        if isLate { backlog.noteLateAnswer(in: Self.writes) } else { backlog.noteSuccess(in: Self.writes) }
-        let admitted = (1...3).filter { backlog.admits(to: Self.writes, at: $0) }
-        #expect(admitted == [1, 2, 3])
+        for _ in 0..<(isLate ? 13 : 130) { backlog.noteAnswer(in: Self.writes, isLate: isLate, isSuccess: !isLate) }
+        let admitted = (1...500).filter { backlog.admits(to: Self.writes, at: $0) }
+        #expect(admitted.count == 500)
     }
 }

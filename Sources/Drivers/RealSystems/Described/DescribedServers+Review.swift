@@ -45,6 +45,11 @@ extension DescribedServers {
             ] : []
         seen.notes += rejoining.value.comparison.notes
         if let note = noteOnSlowLeader(in: trial) { seen.notes.append(note) }
+        if adapters.value?.backlog?.value.hasWithheld == true {
+            seen.notes.append(
+                "requests outlasted their timeout in the adapter, so few new ones were sent; an outage may read an "
+                    + "eighth too long. Give the library a timeout of its own")
+        }
         addCost(of: trial, to: &seen)
         if system.file.service == .lists, lent == nil {
             seen.drift = "each read returns a whole list, so the figures fall as the lists grow"

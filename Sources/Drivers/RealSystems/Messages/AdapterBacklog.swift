@@ -1,6 +1,9 @@
+import Measurement
+
 /// Keeps new requests from an adapter that still works on several which have timed out.
 ///
-/// Each may occupy a connection of running servers, which their application needs too.
+/// Each may occupy a connection of running servers, which their application needs too. So a request then needs the
+/// place of one that was answered.
 struct AdapterBacklog: Sendable {
     /// Reads and writes count apart, since a server may stall only one kind.
     struct Lane: Hashable {
@@ -8,27 +11,57 @@ struct AdapterBacklog: Sendable {
         let isRead: Bool
     }
 
+    private struct Stall {
+        let start: UInt64
+        /// The overdue requests may wait for a dead server, so now and then one more goes out.
+        var nextProbe: UInt64
+        var freePlaces = 0
+    }
+
+    private struct State {
+        var overdue = 0
+        var successes = 0
+        /// Nil while few requests are overdue.
+        var stall: Stall?
+    }
+
     static let mostOverdue = 4
+    /// After a failover, the overdue requests may never end. So many successes write one off.
+    private static let successesPerOverdue = 10
+    /// The gap between two probes is this part of the stall so far, or of a second.
+    private static let partsOfStall: UInt64 = 8
 
-    /// The requests that are overdue since the last success, and when one more may go out although they are too many.
-    private var lanes: [Lane: (overdue: Int, nextProbe: UInt64)] = [:]
-    private let probeNanoseconds: UInt64
-
-    /// - Parameter probeNanoseconds: how often a request goes out anyway. The overdue ones may wait for a dead server.
-    init(probeNanoseconds: UInt64) { self.probeNanoseconds = probeNanoseconds }
+    private var lanes: [Lane: State] = [:]
+    private(set) var hasWithheld = false
 
     mutating func admits(to lane: Lane, at now: UInt64) -> Bool {
-        guard let (overdue, nextProbe) = lanes[lane], overdue >= Self.mostOverdue else { return true }
-        guard now >= nextProbe else { return false }
-        lanes[lane]?.nextProbe = now + probeNanoseconds
+        guard var stall = lanes[lane]?.stall else { return true }
+        if stall.freePlaces > 0 {
+            stall.freePlaces -= 1
+        } else if now >= stall.nextProbe {
+            stall.nextProbe = now + max(now - min(now, stall.start), .seconds(1)) / Self.partsOfStall
+        } else {
+            hasWithheld = true
+            return false
+        }
+        lanes[lane]?.stall = stall
         return true
     }
 
-    mutating func noteTimeout(in lane: Lane) { lanes[lane, default: (0, 0)].overdue += 1 }
-
-    mutating func noteLateAnswer(in lane: Lane) {
-        if lanes[lane]?.overdue ?? 0 > 0 { lanes[lane]?.overdue -= 1 }
+    mutating func noteTimeout(in lane: Lane, at now: UInt64) {
+        var state = lanes[lane] ?? State()
+        state.overdue += 1
+        if state.overdue >= Self.mostOverdue, state.stall == nil { state.stall = Stall(start: now, nextProbe: now) }
+        lanes[lane] = state
     }
 
-    mutating func noteSuccess(in lane: Lane) { lanes[lane] = nil }
+    mutating func noteAnswer(in lane: Lane, isLate: Bool, isSuccess: Bool) {
+        guard var state = lanes[lane] else { return }
+        state.stall?.freePlaces += 1
+        if isSuccess { state.successes += 1 }
+        if isLate || state.successes == Self.successesPerOverdue { state.overdue -= 1 }
+        state.successes %= Self.successesPerOverdue
+        if state.overdue < Self.mostOverdue { state.stall = nil }
+        lanes[lane] = state.overdue > 0 ? state : nil
+    }
 }

@@ -37,8 +37,7 @@ final class Adapters: @unchecked Sendable {  // only the trial's thread uses the
     ) throws {
         let logs = hosts?.folder ?? request.folder
         try AtomicFile.makeFolder(logs)
-        let plan = request.plan
-        backlog = plan.connect.isEmpty ? nil : Guarded(AdapterBacklog(probeNanoseconds: plan.timeoutNanoseconds))
+        backlog = request.plan.connect.isEmpty ? nil : Guarded(AdapterBacklog())
         nodes = environments.count
         required = 0..<nodes + clients
         let count = required.count + (shifts?.allAdapters ?? 0)

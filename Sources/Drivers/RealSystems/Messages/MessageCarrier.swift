@@ -119,10 +119,10 @@ final class MessageCarrier: Connection, Carrier {
         guard let silent else { return }
         seat.hub.note("(no answer in time)", of: node)
         guard !isNumeric else { return }
-        backlog?.update { $0.noteTimeout(in: silent.lane) }
+        backlog?.update { $0.noteTimeout(in: silent.lane, at: MonotonicClock.now()) }
         overdue[id] = {
             [unowned self, verb = silent.verb, lane = silent.lane, undo = silent.work.onLateEffect] message in
-            backlog?.update { $0.noteLateAnswer(in: lane) }
+            backlog?.update { $0.noteAnswer(in: lane, isLate: true, isSuccess: false) }
             if case .success(.done(let answer)) = reply(in: message, to: verb) { undo?(answer, node) }
         }
         if isOfLoad { servers.evidence.unanswered.add(1, ordering: .relaxed) }
@@ -198,11 +198,12 @@ final class MessageCarrier: Connection, Carrier {
         transcript?.received(MessageNetwork.quoted(message.body.raw))
         switch reply(in: message, to: request.verb) {
         case .failure(let failure):
+            backlog?.update { $0.noteAnswer(in: request.lane, isLate: false, isSuccess: false) }
             if failure.error == .noLeader { noteFollower(of: request) }
             reject(request.work, failure)
         case .success(let reply):
             request.work.giveBack = nil
-            backlog?.update { $0.noteSuccess(in: request.lane) }
+            backlog?.update { $0.noteAnswer(in: request.lane, isLate: false, isSuccess: true) }
             // A node may forward a request, so that another node answers.
             let sender = Actor(message.source)?.member ?? (isNumeric ? -1 : request.node)
             request.work.destination = sender >= 0 ? .node(sender % servers.endpoints.count) : .unknown
