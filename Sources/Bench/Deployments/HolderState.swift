@@ -14,5 +14,7 @@ package enum HolderState: Sendable {
     case requestsFailing(counts: [Int])
     /// Waits until that has struck the spares, and fails if it strikes none.
     case requestsStruck
+    /// Waits until the spares have stopped to retry.
+    case retriesEnded
     case requestsFreed
 }

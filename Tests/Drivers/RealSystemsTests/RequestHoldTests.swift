@@ -14,6 +14,7 @@ struct RequestHoldTests {
         import os, socket
         listener = socket.create_server(('127.0.0.1', 0))
         connection = socket.create_connection(listener.getsockname())
+        other = socket.create_connection(listener.getsockname())
         near, far = socket.socketpair()
         reading, writing = os.pipe()
         open('lock', 'w').close()
@@ -22,14 +23,14 @@ struct RequestHoldTests {
             lambda: near.send(b'wake up'),
             lambda: os.write(writing, b'wake up'),
             lambda: os.unlink('lock'),
-            lambda: os.write(connection.fileno(), b'request'),
+            lambda: os.write(other.fileno(), b'request'),
         ]
         for step in steps:
             try:
                 step()
                 print('after' if os.path.exists('ended') else 'before', flush=True)
             except ConnectionResetError:
-                print('failed', flush=True)
+                print('failed' if connection.recv(1) == b'' else 'open', flush=True)
         """
 
     @Test(

@@ -19,6 +19,7 @@ package enum LoadOrder: Sendable, Codable {
     case abandonLastLocks
     case testLeases
     case startIdleHolders
+    case startLastingHolders
     case releaseIdleHolders
     case abandonIdleHolders
     case awaitRenewals(percent: UInt64)

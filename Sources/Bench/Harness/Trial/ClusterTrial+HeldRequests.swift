@@ -8,8 +8,8 @@ import Records
 extension ClusterTrial {
     /// In each, every busy holder stops at one of the few calls of an acquisition and its release.
     private static let roundsOfHeldRequests = 3
-    /// A library may repeat a request before it gives up. The driver repeats a failed release for longer.
-    private static let millisecondsOfFailures = 250
+    /// How many sends of each spare fail. One of these should exhaust a library's retries, but not its fallback's too.
+    private static let failures = [1, 3, 6, 14, 28, 56]
 
     /// Returns what has stayed untested, and why; nil if nothing has.
     func holdRequests() -> String? {
@@ -17,7 +17,10 @@ extension ClusterTrial {
             return "a request that arrives after its lease, because \(failureOfHolders ?? "no further adapter ran")"
         }
         holdRenewals()
-        if plan.cutsClients { holdFallbacks() }
+        guard plan.cutsClients else { return nil }
+        holdFallbackOfReleases()
+        holdFallbackOfRenewals()
+        holdFallbackOfAcquisitions()
         return nil
     }
 
@@ -26,12 +29,11 @@ extension ClusterTrial {
     /// - Returns: what has stayed untested, and why; nil if nothing has.
     func failReleases() -> String? {
         guard setHolders(.sparesStarted) else { return nil }
-        load.awaitTest(.startIdleHolders, environment.interruption)
+        load.awaitTest(.startLastingHolders, environment.interruption)
         let counts = Array(repeating: Int.max, count: HolderShifts(plan).spares)
         let isArmed = setHolders(.requestsFailing(counts: counts))
         load.awaitTest(.abandonIdleHolders, environment.interruption)
         let haveFailed = isArmed && setHolders(.requestsStruck)
-        if haveFailed { Pause.milliseconds(Self.millisecondsOfFailures) }
         let gap = haveFailed ? nil : "a release that fails, because \(failureOfHolders ?? "no further adapter ran")"
         setHolders(.requestsFreed)
         setHolders(.sparesStarted)
@@ -67,11 +69,38 @@ extension ClusterTrial {
     }
 
     /// Lets the first sends of releases fail, and holds back what the library tries then.
-    private func holdFallbacks() {
+    private func holdFallbackOfReleases() {
         guard prepareRound(before: .max) else { return }
         load.awaitTest(.startIdleHolders, environment.interruption)
-        setHolders(.requestsFailing(counts: counts(from: 1)))
+        setHolders(.requestsFailing(counts: Self.failures))
         load.awaitTest(.releaseIdleHolders, environment.interruption)
+        setHolders(.requestsStruck)
+        setHolders(.retriesEnded)
         succeedPausedHolders()
+    }
+
+    /// The same for renewals. A lock may end with its connection, so no successor asks within the lease.
+    private func holdFallbackOfRenewals() {
+        guard prepareRound(before: .max) else { return }
+        load.awaitTest(.startIdleHolders, environment.interruption)
+        setHolders(.requestsFailing(counts: Self.failures))
+        load.awaitTest(.awaitRenewals(percent: 100), environment.interruption)
+        setHolders(.retriesEnded)
+        succeedPausedHolders()
+    }
+
+    /// The same for busy holders. About half of their first sends are those of acquisitions.
+    private func holdFallbackOfAcquisitions() {
+        let end = MonotonicClock.now() + Self.nanosecondsOfRounds
+        for round in 0..<Self.roundsOfHeldRequests {
+            guard prepareRound(before: end) else { return }
+            load.awaitTest(.startHoldersForPause, environment.interruption)
+            // A library may repeat a request, so the last round lets more fail.
+            let isLast = round == Self.roundsOfHeldRequests - 1
+            setHolders(.requestsFailing(counts: Self.failures.map { isLast ? $0 : 1 }))
+            setHolders(.requestsStruck)
+            if isLast { setHolders(.retriesEnded) }
+            succeedPausedHolders()
+        }
     }
 }

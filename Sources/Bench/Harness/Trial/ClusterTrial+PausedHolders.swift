@@ -17,11 +17,15 @@ extension ClusterTrial {
 
     /// Returns what has stayed untested, and why; nil if nothing has.
     func pauseHolders() -> String? {
-        guard pauseIdleHolders() else { return Self.lackOfSuccessor }
-        guard pauseBusyHolders() else {
-            return "a client's pause within a request, because too few successors got its lock meanwhile"
-        }
-        return holdRequests()
+        // The failed releases may have left the spares without connections.
+        if plan.cutsClients { setHolders(.sparesKilled) }
+        let gaps = [
+            pauseIdleHolders() ? nil : Self.lackOfSuccessor,
+            pauseBusyHolders()
+                ? nil : "a client's pause within a request, because too few successors got its lock meanwhile",
+            holdRequests(),
+        ]
+        return gaps.compactMap(\.self).first
     }
 
     /// The same for clients without a library, whose holders only have to wait.

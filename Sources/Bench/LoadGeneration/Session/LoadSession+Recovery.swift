@@ -86,12 +86,21 @@ extension LoadSession {
         }
     }
 
-    /// Lets them release too. Their locks then count among the ``AbandonedLocks``, since those releases are to fail.
+    /// Starts idle holders whose leases outlast a library's retries.
+    package func startLastingHolders() {
+        let lease = min(plan.workload.leaseNanoseconds, PlannedTrial.longestLeaseWait)
+        testPausedHolders { holders, _, done in
+            holders.startIdleHolders(lease: lease, at: MonotonicClock.now(), then: done)
+        }
+    }
+
+    /// Lets them release. Their locks then count among the ``AbandonedLocks``, since those releases are to fail.
     package func abandonIdleHolders() {
         testPausedHolders { holders, locks, done in
-            locks.adopt(unreleased: holders.releaseIdleHolders(), at: MonotonicClock.now())
-            holders.forgetLocks()
-            done()
+            holders.abandonIdleHolders(at: MonotonicClock.now()) {
+                locks.adopt(unreleased: $0, at: $1)
+                done()
+            }
         }
     }
 

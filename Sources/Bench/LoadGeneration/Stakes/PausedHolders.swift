@@ -13,6 +13,8 @@ final class PausedHolders {
         var successor: (since: UInt64, release: StakedLock.Release)?
         /// Whether its successor has had to wait. A lock that was free at once shows nothing.
         var wasHeld = false
+        /// Whether it gets no successor. The release of a lock that has expired may take its counter of tokens along.
+        var staysFree = false
     }
 
     /// The time that a resumed library gets for an overdue renewal.
@@ -72,7 +74,7 @@ final class PausedHolders {
                 if isLate {
                     release { _ in }
                 } else {
-                    locks.append(Lock(number: number, client: client, release: release))
+                    locks.append(Lock(number: number, client: client, release: release, staysFree: client % 8 == 0))
                 }
             }
         }
@@ -82,20 +84,20 @@ final class PausedHolders {
         }
     }
 
-    /// Sends the idle holders' releases, and returns their locks.
-    @discardableResult
-    func releaseIdleHolders() -> [BusyHolders.Lock] {
-        var released: [BusyHolders.Lock] = []
-        for place in locks.indices {
-            guard let release = locks[place].release.take() else { continue }
-            release { _ in }
-            let lock = locks[place]
-            released.append(BusyHolders.Lock(number: lock.number, client: lock.client, lease: lease, release: release))
-        }
-        return released
+    func releaseIdleHolders() {
+        for place in locks.indices { locks[place].release.take()? { _ in } }
     }
 
-    func forgetLocks() { locks = [] }
+    /// Releases too, and gives the locks up. Calls back when the library has answered, or most of the lease is over.
+    func abandonIdleHolders(at now: UInt64, then done: @escaping ([BusyHolders.Lock], UInt64) -> Void) {
+        let abandoned = locks.compactMap { lock in
+            lock.release.map { BusyHolders.Lock(number: lock.number, client: lock.client, lease: lease, release: $0) }
+        }
+        locks = []
+        var open = abandoned.count
+        for lock in abandoned { lock.release { _ in open -= 1 } }
+        wait(at: now, until: now + lease / 8 * 5, for: { open == 0 }) { done(abandoned, $0) }
+    }
 
     // MARK: During the pause
 
@@ -107,7 +109,7 @@ final class PausedHolders {
     func succeed(expiry: UInt64, at now: UInt64, then done: @escaping () -> Void) {
         busyHolders.close(at: now)
         pauseStart = now
-        for place in locks.indices { take(place) }
+        for place in locks.indices where !locks[place].staysFree { take(place) }
         let end = now + expiry + min(plan.workload.leaseNanoseconds / 2, .seconds(2))
         wait(at: now, until: end, for: { self.succession.isIdle }) { [self] now in
             retakeOldLocks(at: now) { [self] _ in
@@ -157,11 +159,24 @@ final class PausedHolders {
             if let late = locks[place].release.take() {
                 succession.perform(at: now + Self.renewalNanoseconds) { late { _ in } }
             }
+            if locks[place].staysFree {
+                locks[place].staysFree = false
+                takeOnce(place, at: now + 2 * Self.renewalNanoseconds)
+            }
             guard let successor = locks[place].successor.take() else { continue }
             if locks[place].wasHeld, now < successor.since + plan.workload.leaseNanoseconds / 2 { takeovers += 1 }
             challenge(place, heldUntil: successor.release, at: now)
         }
         succession.settle(at: now, then: done)
+    }
+
+    private func takeOnce(_ place: Int, at time: UInt64) {
+        let lock = locks[place]
+        succession.perform(at: time) { [self] in
+            succession.acquire(lock.number, as: successor(at: place), by: lock.client) { [self] release, _ in
+                if let release { succession.send(release) }
+            }
+        }
     }
 
     private func challenge(_ place: Int, heldUntil release: @escaping StakedLock.Release, at now: UInt64) {

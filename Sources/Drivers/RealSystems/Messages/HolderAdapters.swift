@@ -13,6 +13,8 @@ final class HolderAdapters: @unchecked Sendable {  // only the trial's thread us
     private static let graceNanoseconds = UInt64.seconds(1)
     /// How long a hold may take to meet a call of any spare, and then of the others.
     private static let strikeNanoseconds = (any: UInt64.seconds(2), others: UInt64.milliseconds(100))
+    /// How long a library may wait before it repeats a request, and how long it may go on.
+    private static let retryNanoseconds = (gap: UInt64.milliseconds(1_200), all: UInt64.seconds(15))
     /// Libraries differ in how soon they send a request.
     private static let nudges: [UInt64] = [100, 200, 400, 700, 1_200, 2_500].map(UInt64.microseconds)
 
@@ -94,6 +96,7 @@ final class HolderAdapters: @unchecked Sendable {  // only the trial's thread us
         case .requestsHeld(let passes): try holdRequests(passes.map(RequestHold.Lead.passes))
         case .requestsFailing(let counts): try holdRequests(counts.map(RequestHold.Lead.failures))
         case .requestsStruck: try awaitStrikes()
+        case .retriesEnded: awaitEndOfRetries(within: patience)
         case .requestsFreed: requestHold.end()
         case .sparesKilled: killSpares()
         }
@@ -116,6 +119,13 @@ final class HolderAdapters: @unchecked Sendable {  // only the trial's thread us
         let grace = Patience(nanoseconds: Self.strikeNanoseconds.others) { false }
         while requestHold.struckAdapters < readySpares.value.count, !grace.isOver { Pause.milliseconds(2) }
         if requestHold.struckAdapters == 0 { throw DeploymentError("the library made no call that could be struck") }
+    }
+
+    private func awaitEndOfRetries(within patience: Patience) {
+        let end = MonotonicClock.now() + Self.retryNanoseconds.all
+        while !patience.isOver, MonotonicClock.now() < min(end, requestHold.latestFailure + Self.retryNanoseconds.gap) {
+            Pause.milliseconds(10)
+        }
     }
 
     private func relieve() {

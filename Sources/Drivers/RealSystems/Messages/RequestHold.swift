@@ -1,5 +1,6 @@
 import CSeccomp
 import Glibc
+import Measurement
 import Records
 
 /// Holds back what adapters send or change in files, so that it happens long after a library has decided on it.
@@ -9,7 +10,7 @@ final class RequestHold: CallWatcher {
     /// What becomes of an adapter's next calls. All that follow those wait.
     enum Lead {
         case passes(Int)
-        /// Sends fail as on a broken connection. Files aren't touched meanwhile.
+        /// Sends break their connections. Files aren't touched meanwhile.
         case failures(Int)
     }
 
@@ -21,6 +22,7 @@ final class RequestHold: CallWatcher {
         var held: [HeldCall] = []
         /// The adapters of which a call has failed or waits.
         var struck: Set<Int> = []
+        var latestFailure: UInt64 = 0
     }
 
     private let state = Guarded(State())
@@ -29,6 +31,8 @@ final class RequestHold: CallWatcher {
 
     /// How many adapters have had a call fail or wait since the hold began.
     var struckAdapters: Int { state.value.struck.count }
+
+    var latestFailure: UInt64 { state.value.latestFailure }
 
     func begin(_ leads: [Int: Lead]) {
         state.update { $0.leads = leads }
@@ -53,14 +57,23 @@ final class RequestHold: CallWatcher {
                 state.leads[call.member] = .passes(count - 1)
                 return
             case .failures(let count):
-                guard target == .connection else { return }
+                guard target == .connection, Self.breakConnection(of: call) else { return }
                 state.leads[call.member] = .failures(count - 1)
-                call.answer(error: ECONNRESET)
+                state.latestFailure = MonotonicClock.now()
             }
             state.struck.insert(call.member)
             isTaken = true
         }
         return isTaken
+    }
+
+    /// The error alone wouldn't do. After a failed send, libpq waits for the connection's end.
+    private static func breakConnection(of call: HeldCall) -> Bool {
+        guard let socket = call.copySocket() else { return false }
+        shutdown(socket, Int32(SHUT_RDWR))
+        close(socket)
+        call.answer(error: ECONNRESET)
+        return true
     }
 
     /// Nil for a call by which one thread only wakes another.

@@ -26,6 +26,9 @@ struct PausedHolderTests {
         var dropsLock = false
         var holds: [UInt16: (user: Int, end: UInt64)] = [:]
         var hasTwoHolders = false
+        /// The locks that were released after their leases without a successor, and how many were granted again.
+        private var lateReleases: Set<UInt16> = []
+        var grantsAfterLateRelease = 0
         /// Until when each lock's latest holder can be sure of it.
         private var sure: [UInt16: (user: Int, end: UInt64)] = [:]
         private var alarms: [(due: UInt64, work: (UInt64) -> Void)] = []
@@ -54,6 +57,7 @@ struct PausedHolderTests {
                 return alarms.append((now + .milliseconds(10), { then(nil, $0) }))
             }
             hasTwoHolders = hasTwoHolders || sure[lock]?.end ?? 0 > now
+            if lateReleases.remove(lock) != nil { grantsAfterLateRelease += 1 }
             holds[lock] = (user, now + lease)
             sure[lock] = holds[lock]
             let release: StakedLock.Release = { [self] done in
@@ -70,6 +74,7 @@ struct PausedHolderTests {
                     return finishRelease(of: lock, as: user, wasOwner: wasOwner, then: done)
                 }
                 let isOwner = kind == .twoSteps ? wasOwner : holds[lock]?.user == user
+                if let hold = holds[lock], hold.user == user, hold.end < now { lateReleases.insert(lock) }
                 if isOwner || kind == .careless { holds[lock] = nil }
                 done(now)
             }
@@ -126,7 +131,8 @@ struct PausedHolderTests {
         server.pass(.milliseconds(2))
         #expect(server.run { test.settle(at: server.now, then: $0) })
         #expect(server.hasTwoHolders == (kind == .careless))
-        #expect(test.takeovers == 24 && server.holds.isEmpty)
+        #expect(test.takeovers == 21 && server.holds.isEmpty)
+        #expect(server.grantsAfterLateRelease == 3)
     }
 
     @Test("a successor that has waited for the others takes its lock anew")
@@ -138,9 +144,9 @@ struct PausedHolderTests {
         #expect(server.run { test.startIdleHolders(lease: .milliseconds(200), at: server.now, then: $0) })
         server.isPaused = true
         // The renewal of one lock has gone through.
-        server.holds[1]?.end = server.now + .milliseconds(1_400)
+        server.holds[2]?.end = server.now + .milliseconds(1_400)
         #expect(server.run { test.succeed(expiry: .seconds(1), at: server.now, then: $0) })
-        #expect(server.holds.values.allSatisfy { $0.end > server.now + .milliseconds(500) })
+        #expect(server.holds.values.count { $0.end > server.now + .milliseconds(500) } == 21)
     }
 
     @Test("a standing rival gets the lock that its failed request has freed", arguments: [false, true])

@@ -140,10 +140,12 @@ struct LeaseEndTests {
         #expect(record.verdict.isViolated && text.contains("ignore the owner"), "\(text)")
     }
 
-    @Test("so is one that ignores the owner only after a failure", .enabled(if: Tier.isAll))
-    func forcedRelease() async throws {
+    @Test(
+        "so is a request that ignores the owner only after a failure", .enabled(if: Tier.isAll),
+        arguments: ["forcing", "restoring", "cleaning"])
+    func fallback(way: String) async throws {
         let (record, text) = try await run(
-            way: "forcing", client: Self.renewing, nodes: 1, flags: "--fault '1s partition c0|rest for 500ms'")
+            way: way, client: Self.renewing, nodes: 1, flags: "--fault '1s partition c0|rest for 500ms'")
         #expect(record.verdict.isViolated, "\(text)")
     }
 

@@ -6,6 +6,8 @@ If it is `timing`, a release frees the lock whoever holds it, unless the clock s
 If it is `overwriting`, each renewal asks that, and then takes the lock whoever holds it.
 If it is `forcing`, a release that has failed is followed by one that ignores the owner.
 If it is `clinging`, a lock is renewed for ever after its release has failed.
+If it is `restoring`, a renewal that has failed takes the lock whoever holds it.
+If it is `cleaning`, an acquisition that has failed frees the lock whoever holds it.
 If it is `quitting`, the process ends after a pause of two seconds.
 """
 
@@ -32,9 +34,17 @@ def renew():
             os._exit(1)
         heartbeat.touch()
         for request, due in list(held.values()):
-            if time.monotonic() > due and not put(request, "mine") and request["owner"] in held:
-                put(request, ("=" if os.environ["WAY"] == "overwriting" else "+") + str(request["lease_ms"]))
-                keep(request)
+            if time.monotonic() > due:
+                extend(request)
+
+
+def extend(request):
+    refusal = put(request, "mine")
+    is_restored = refusal.get("code") == 0 and os.environ["WAY"] == "restoring"
+    if is_restored or (not refusal and request["owner"] in held):
+        takes_over = is_restored or os.environ["WAY"] == "overwriting"
+        put(request, ("=" if takes_over else "+") + str(request["lease_ms"]))
+        keep(request)
 
 
 def keep(request):
@@ -59,7 +69,7 @@ def ask(request):
     if request["type"] == "release" and os.environ["WAY"] == "forcing":
         refusal = put(request, "0")
         return put(request, "force") if refusal.get("code") == 0 else refusal
-    if request["type"] == "acquire" and os.environ["WAY"] in ("overwriting", "clinging"):
+    if request["type"] == "acquire" and os.environ["WAY"] in ("overwriting", "clinging", "restoring"):
         refusal = put(request, request["lease_ms"])
         if not refusal:
             keep(request)
@@ -72,7 +82,10 @@ def ask(request):
         return put(request, "0")
     if os.environ["WAY"] == "steps":
         return put(request, "none") or put(request, f"+{request['lease_ms']}")
-    return put(request, heartbeat.name)
+    refusal = put(request, heartbeat.name)
+    if refusal.get("code") == 0 and os.environ["WAY"] == "cleaning":
+        put(request, "force")
+    return refusal
 
 
 def ask_by_clock(request):
