@@ -487,7 +487,7 @@ let package = Package(
             name: "RealSystemsTests",
             dependencies: [
                 "ByteCoding", "Deployments", "Harness", "Health", "InputFiles", "KeyValue", "LoadGeneration", "Locking",
-                "LoopbackRuntime", "ProtocolKit", "RealSystems", "Records",
+                "LoopbackRuntime", "Measurement", "ProtocolKit", "RealSystems", "Records",
                 "SystemFiles", "Tier", "Transactional", "Watching", "Workload",
             ], path: "Tests/Drivers/RealSystemsTests", swiftSettings: tests),
         .testTarget(

@@ -85,7 +85,7 @@ struct FaultTests {
     @Test("faults need nodes, and pauses need separate processes")
     func subjects() {
         #expect(
-            ScenarioFixtures.refusal(Self.scenario("1s heal", systems: "mcs"))?.contains("no nodes") == true)
+            ScenarioFixtures.refusal(Self.scenario("1s heal", systems: "mcs"))?.contains("no servers") == true)
         let shared = Self.scenario("1s pause 0", more: "    isolation: shared\n")
         #expect(ScenarioFixtures.refusal(shared)?.contains("processes") == true)
     }
