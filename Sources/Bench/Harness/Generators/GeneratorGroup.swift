@@ -90,6 +90,7 @@ package final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind 
         case .strike(let text): for session in sessions { session.strike(try Fault(parsing: text)) }
         case .noteDeath: for session in sessions(first: true) { session.noteDeath() }
         case .beginPeriod(let text): for session in sessions { session.beginPeriod(since: text) }
+        case .noteEndOfCommands: for session in sessions { session.noteEndOfCommands() }
         case .pauseHolder: for session in sessions(first: true) { session.pauseHolder() }
         case .reconnect: for session in sessions { session.reconnect() }
         case .surround(let isOn): for session in sessions { session.surround(isOn) }

@@ -39,6 +39,8 @@ package enum LoadOrder: Sendable, Codable {
     case noteDeath
     /// A user's command has been started; the text is its fault's.
     case beginPeriod(String)
+    /// None of the user's commands runs any more.
+    case noteEndOfCommands
     /// Lets the first generator pause its next client that goes on with a lock.
     case pauseHolder
     case reconnect

@@ -13,6 +13,7 @@ extension ClusterTrial {
         }
         target.lossRole = environment.isSearch ? .sampled : furtherLosses == nil ? .planned : .repeatable
         let commands = CommandWatch(windowStart: start) { [load] in load.status().serverErrors }
+        commands.onIdle = { [load] in load.tell(.noteEndOfCommands) }
         target.commandWatch = commands
         seen.load?.electsLeader = deployment.abilities.electsLeader
         if plan.needsSignOfCommands {

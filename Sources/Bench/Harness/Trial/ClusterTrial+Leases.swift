@@ -36,6 +36,7 @@ extension ClusterTrial {
             untested = "the end of leases, because the nodes that were left served nothing in the end"
             return
         }
+        if plan.hasHoldersAtCommands { dismissDrillHolders() }
         if killsBusyHolders { killBusyHolders() }
         let gapOfReleases = killsBusyHolders && plan.cutsClients ? failReleases() : nil
         load.awaitTest(.abandonLastLocks, environment.interruption)
@@ -67,6 +68,13 @@ extension ClusterTrial {
     private var testsClients: Bool {
         guard !plan.hasBusyHolders, !environment.hasTestedLibrary else { return false }
         return !environment.isSearch || plan.seed % 4 == 0
+    }
+
+    /// Their library could renew or release the locks that they have left.
+    private func dismissDrillHolders() {
+        setHolders(.sparesKilled)
+        load.ask(.stopBusyHolders, parts: 1)
+        setHolders(.sparesStarted)
     }
 
     /// Kills a library in the middle of its requests. New processes are left for the rivals that race.

@@ -10,9 +10,16 @@ extension ClusterTrial {
     static func repeatQuietly(_ system: ResolvedSystem, after first: Observations, _ environment: TrialEnvironment)
         -> Observations
     {
+        var seen = runRepeats(of: system, after: first, environment)
+        if let untested = QuietRepeat.untested(in: seen) { seen.note(untested: untested) }
+        return seen
+    }
+
+    private static func runRepeats(
+        of system: ResolvedSystem, after first: Observations, _ environment: TrialEnvironment
+    ) -> Observations {
         let repeats = QuietRepeat.all(after: first, isSearch: environment.isSearch)
         var seen = first
-        if let untested = QuietRepeat.untested(in: first) { seen.note(untested: untested) }
         guard !repeats.isEmpty else { return seen }
         let check = DrillCheck(of: first.measured.plan, environment)
         let interruption = environment.interruption

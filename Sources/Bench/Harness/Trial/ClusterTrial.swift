@@ -188,6 +188,7 @@ extension ClusterTrial {
             load.sendHistory()
             if readsAtRest, !isForeign { watch.measureOwnCosts() }
             surround(true)
+            if plan.hasHoldersAtCommands, load.status().abandonedLocks != nil { setHolders(.sparesStarted) }
         }
         let before = readsAtRest && turn.windowNanoseconds > 0 && turn.longHoldsNanoseconds == 0 ? status : nil
         if before != nil {

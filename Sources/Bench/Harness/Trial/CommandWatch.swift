@@ -12,6 +12,9 @@ final class CommandWatch {
     private var isOpen = false
     /// When that command was last seen to run.
     private var busyTime: UInt64 = 0
+    private var wasBusy = false
+    /// Is called when all commands so far are seen to have ended.
+    var onIdle: () -> Void = {}
 
     init(windowStart: UInt64, errors: @escaping () -> [ServerErrorRecord]) {
         self.windowStart = windowStart
@@ -32,6 +35,7 @@ final class CommandWatch {
         commands.append(command)
         isOpen = true
         busyTime = time
+        wasBusy = true
     }
 
     /// When ``look(isBusy:)`` should be called next; `.max` if there is no need.
@@ -45,6 +49,8 @@ final class CommandWatch {
     /// Notes the errors so far, if the latest command runs or has only just ended.
     func look(isBusy: Bool) {
         let now = MonotonicClock.now()
+        if wasBusy, !isBusy { onIdle() }
+        wasBusy = isBusy
         if isBusy, isLooking(at: now) { busyTime = now }
         guard isLooking(at: now) else { return }
         commands[commands.count - 1].promptErrors = errors()

@@ -16,7 +16,7 @@ extension QuietRepeat {
 
     static func ofLeases(after seen: Observations, isSearch: Bool) -> [QuietRepeat] {
         let trial = seen.measured.plan
-        guard seen.load?.abandonedLocks != nil, !isSearch || trial.seed % 4 == 2, allowsBusyHolders(trial) else {
+        guard seen.load?.abandonedLocks != nil, !isSearch || trial.seed % 4 == 2, !trial.hasHoldersAtCommands else {
             return []
         }
         guard trial.faults.contains(where: { $0.threatensState && !cutsOnlyClients($0, in: trial) }) else { return [] }
@@ -53,16 +53,12 @@ extension QuietRepeat {
         return series
     }
 
-    /// Busy holders never pause, so running servers get them only if the user's load doesn't either.
-    private static func allowsBusyHolders(_ trial: PlannedTrial) -> Bool {
-        !trial.isDrill || (!trial.lacksQuietDrill && trial.arrival == .closed(thinkNanoseconds: 0))
-    }
-
-    /// What a pass of a drill leaves out for want of a repeat; nil if it leaves out nothing.
+    /// What a pass of a drill leaves out for want of a series of crashes; nil if it leaves out nothing.
     static func untested(in seen: Observations) -> String? {
         let trial = seen.measured.plan
-        guard trial.isFromFile, seen.load?.abandonedLocks != nil, !allowsBusyHolders(trial) else { return nil }
-        guard trial.hasCommands, Assessment.record(of: seen).verdict.isCorrect else { return nil }
-        return "a server's crash within a request, because that test needs --repeat-drill, and no --rate or --think"
+        guard trial.isDrill, trial.isFromFile, seen.load?.abandonedLocks != nil else { return nil }
+        guard Assessment.record(of: seen).verdict.isCorrect else { return nil }
+        return "a server's crash within a request, because a drill meets that only by chance; "
+            + "without --connect, a crash is repeated many times"
     }
 }

@@ -38,7 +38,12 @@ extension LoadSession {
             noteStrike(nil)
             stakes?.noteCommand(at: MonotonicClock.now())
             abandonedLocks?.beginSeries(at: MonotonicClock.now())
+            abandonedLocks?.drillHolders?.noteCommand(at: MonotonicClock.now())
         }
+    }
+
+    package func noteEndOfCommands() {
+        loop.perform { [self] in abandonedLocks?.drillHolders?.noteEndOfCommands(at: MonotonicClock.now()) }
     }
 
     private func noteStrike(_ fault: Fault?) {

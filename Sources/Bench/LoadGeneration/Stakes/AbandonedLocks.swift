@@ -16,6 +16,8 @@ final class AbandonedLocks {
         case early
         /// The last one of a busy holder.
         case halfDone
+        /// The same, for one that a drill's command has met.
+        case struck
         /// Its release has failed, and its library still runs.
         case unreleased
     }
@@ -61,10 +63,9 @@ final class AbandonedLocks {
     /// The longest time for which a rival has waited for one of the last locks.
     private var longestWait: UInt64 = 0
     private var locks: [Lock] = []
-    private lazy var busyHolders = BusyHolders(plan, for: .crash, requestsWithLease: requestsWithLease) { [weak self] in
-        self?.locks.append(
-            Lock(number: $0.number, leaseEnd: $1 + $0.lease, release: $0.release, kind: .halfDone, rival: $0.client))
-    }
+    private lazy var busyHolders = makeHolders(for: .crash, leaving: .halfDone)
+    private(set) lazy var drillHolders =
+        plan.hasHoldersAtCommands ? DrillHolders(plan, makeHolders(for: .command, leaving: .struck), requests) : nil
     private lazy var takeoverRace = TakeoverRace(requests)
     private lazy var standingRivals = (0..<HolderShifts(plan).standingRivals).map {
         StandingRival(client: $0, lease: plan.workload.leaseNanoseconds, requests)
@@ -99,10 +100,12 @@ final class AbandonedLocks {
         tally.early = locks.count { $0.kind == .early }
         tally.late = locks.count { $0.kind < .early }
         tally.halfDone = locks.count { $0.kind == .halfDone }
+        tally.struck = locks.count { $0.kind == .struck }
         tally.unreleased = locks.count { $0.kind == .unreleased }
         tally.freed = locks.count(where: \.isFreed)
         tally.refused = refused.count
         tally.refusedHalfDone = refused.count { $0.kind == .halfDone }
+        tally.refusedStruck = refused.count { $0.kind == .struck }
         tally.refusedUnreleased = refused.count { $0.kind == .unreleased }
         tally.contested = contests
         tally.raced = wonRaces
@@ -113,6 +116,17 @@ final class AbandonedLocks {
     var expiry: UInt64 { max(leastLease, longestWait) }
 
     // MARK: Holders
+
+    private func makeHolders(for purpose: BusyHolders.Purpose, leaving kind: Kind) -> BusyHolders {
+        BusyHolders(plan, for: purpose, requestsWithLease: requestsWithLease) { [weak self] in
+            self?.adopt($0, as: kind, at: $1)
+        }
+    }
+
+    private func adopt(_ lock: BusyHolders.Lock, as kind: Kind, at now: UInt64) {
+        let end = now + lock.lease
+        locks.append(Lock(number: lock.number, leaseEnd: end, release: lock.release, kind: kind, rival: lock.client))
+    }
 
     /// Abandons locks before each of the first faults.
     ///
@@ -140,6 +154,7 @@ final class AbandonedLocks {
             }
         }
         if plan.followsEvents { beginSeries(at: now) }
+        drillHolders?.leadUp(at: now, windowStart: windowStart)
     }
 
     /// Abandons locks that a node misses, or learns of while it catches up.
@@ -188,12 +203,13 @@ final class AbandonedLocks {
     }
 
     /// Their adapters have been killed, so no answer is worth waiting for.
-    func stopBusyHolders(at now: UInt64) { busyHolders.close(at: now) }
+    func stopBusyHolders(at now: UInt64) {
+        busyHolders.close(at: now)
+        drillHolders?.close(at: now)
+    }
 
     func adopt(unreleased: [BusyHolders.Lock], at now: UInt64) {
-        locks += unreleased.map {
-            Lock(number: $0.number, leaseEnd: now + $0.lease, release: $0.release, kind: .unreleased, rival: $0.client)
-        }
+        for lock in unreleased { adopt(lock, as: .unreleased, at: now) }
     }
 
     /// Abandons the last locks, which show whether leases from after the faults end. Calls back when all are taken.
@@ -334,7 +350,7 @@ final class AbandonedLocks {
     func close(at now: UInt64, then done: @escaping () -> Void) {
         isClosed = true
         for rival in standingRivals { rival.stop() }
-        busyHolders.close(at: now)
+        stopBusyHolders(at: now)
         let held = locks.filter { !$0.isFreed }
         var left = held.count
         guard left > 0 else { return done() }

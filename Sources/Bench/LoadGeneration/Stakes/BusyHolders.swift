@@ -7,7 +7,7 @@ import Records
 /// left to its lease.
 final class BusyHolders {
     /// The fault that is to meet them.
-    enum Purpose { case crash, pause }
+    enum Purpose { case crash, pause, command }
 
     /// A lock that one of them has asked for, and no longer uses.
     struct Lock {
@@ -38,6 +38,10 @@ final class BusyHolders {
     /// How many new locks they may take after each start. A library may keep something for each on running servers.
     private let newLocksPerStart: Int
     private var newLocksLeft = 0
+    /// How long each rests between its locks.
+    private let pause: UInt64
+    /// Whether another begins when a request has failed.
+    private let areReplaced: Bool
     private let requests: StakedLock.Requests
     private let requestsWithLease: (UInt64) -> StakedLock.Requests
     private let onLeaving: (Lock, _ now: UInt64) -> Void
@@ -64,7 +68,13 @@ final class BusyHolders {
             size = 12
             newLocksPerStart = 0
             nextUser = PlannedTrial.firstPausedUser
+        case .command:
+            size = 4
+            newLocksPerStart = 12
+            nextUser = PlannedTrial.firstUserOfCommands
         }
+        pause = purpose == .command ? plan.pauseOfHolders(count: size) : 0
+        areReplaced = purpose != .command
         leastLease = plan.workload.leaseNanoseconds
         requests = requestsWithLease(leastLease)
         self.requestsWithLease = requestsWithLease
@@ -122,8 +132,10 @@ final class BusyHolders {
 
     private func goOn(from number: UInt16, as holder: Holder, at now: UInt64) {
         guard stops == holder.stops else { return leave(as: holder.user, at: now) }
-        let lock = holder.takesNewLocks && newLocksLeft > 0 ? newLock() : number
-        requests.setAlarm(now) { _ in self.take(lock, as: holder) }
+        requests.setAlarm(now + pause) { [self] now in
+            guard stops == holder.stops else { return leave(as: holder.user, at: now) }
+            take(holder.takesNewLocks && newLocksLeft > 0 ? newLock() : number, as: holder)
+        }
     }
 
     private func note(_ number: UInt16, of holder: Holder) {
@@ -136,6 +148,7 @@ final class BusyHolders {
     }
 
     private func replace(_ holder: Holder, at now: UInt64) {
+        guard areReplaced else { return }
         // A server may refuse short leases.
         let lease = max(holder.lease, leastLease)
         requests.setAlarm(now + Self.retryNanoseconds) { [self] _ in

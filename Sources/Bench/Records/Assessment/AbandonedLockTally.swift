@@ -7,13 +7,16 @@ package struct AbandonedLockTally: Sendable, Codable, Equatable {
     package var late = 0
     /// How many were the last ones of busy holders, whose requests a crash may have cut short.
     package var halfDone = 0
+    /// The same for the busy holders that a drill's commands have met.
+    package var struck = 0
     /// How many had a release that was made to fail.
     package var unreleased = 0
     /// How many of all have gone to another user.
     package var freed = 0
-    /// How many of the others were last refused to a client that got a free lock, in all and of two kinds.
+    /// How many of the others were last refused to a client that got a free lock, in all and of three kinds.
     package var refused = 0
     package var refusedHalfDone = 0
+    package var refusedStruck = 0
     package var refusedUnreleased = 0
     /// How many of the freed ones a second rival has got, who asked while the first held them.
     package var contested = 0
@@ -24,7 +27,7 @@ package struct AbandonedLockTally: Sendable, Codable, Equatable {
 
     package static let empty = AbandonedLockTally()
 
-    package var hasHeldLock: Bool { freed < early + late + halfDone + unreleased }
+    package var hasHeldLock: Bool { freed < early + late + halfDone + struck + unreleased }
 }
 
 extension PlannedTrial {

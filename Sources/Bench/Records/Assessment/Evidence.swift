@@ -68,10 +68,10 @@ struct Evidence {
                 "a release failed, and that lock was still held \(time) after its lease; the library may go on renewing it"
         }
         let cause =
-            record.plan.hasBusyHolders
+            record.plan.hasBusyHolders || tally.refusedStruck > 0
             ? "a fault cut a request for a lock short" : "a client was killed within a request for a lock"
         let finding =
-            tally.refusedHalfDone == tally.refused
+            tally.refusedHalfDone + tally.refusedStruck == tally.refused
             ? "\(cause), and that lock was still held \(time) after its lease"
             : "after the faults, a lock that its holder never released was still held \(time) after its lease"
         if let failure = load.failureOfHolders {

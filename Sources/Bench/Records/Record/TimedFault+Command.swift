@@ -63,6 +63,18 @@ extension PlannedTrial {
         return UInt64(min(4e9 / rate, 200e6))
     }
 
+    /// The pause with which so many further users of a drill ask about as often as its load, or once a second.
+    package func pauseOfHolders(count: Int) -> UInt64 {
+        if case .closed(let think) = arrival { return min(think, .seconds(1)) }
+        return UInt64(min(Double(count) / (offeredPerSecond ?? 1), 1) * 1e9)
+    }
+
+    /// Whether busy holders work beside a drill's load. A repeat has them instead, if they needn't pause.
+    package var hasHoldersAtCommands: Bool {
+        guard isDrill, isFromFile, !isQuietRepeat else { return false }
+        return lacksQuietDrill || arrival != .closed(thinkNanoseconds: 0)
+    }
+
     /// Whether it is a drill that a fenced lock can't pass, since its commands only meet held locks.
     package var lacksQuietDrill: Bool { isDrill && isFromFile && drillCheck == nil }
 }

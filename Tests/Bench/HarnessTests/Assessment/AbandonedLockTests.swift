@@ -38,6 +38,8 @@ struct AbandonedLockTests {
         var now: UInt64 = 0
         var holds: [UInt16: (since: UInt64, lease: UInt64)] = [:]
         var hasTwoHolders = false
+        /// When each lock was asked for.
+        var arrivals: [UInt64] = []
         /// The next grant after this time gets no lease, and its request fails.
         var crash: UInt64?
         /// Whether only a lock's first grant can be cut short like that.
@@ -74,6 +76,7 @@ struct AbandonedLockTests {
         private func acquire(
             _ lock: UInt16, lease: UInt64, by client: Int, _ then: @escaping (StakedLock.Release?, UInt64) -> Void
         ) {
+            arrivals.append(now)
             let isBusy = holds[lock].map { now < end(of: $0, for: client) && takeovers[lock] != now } ?? false
             if [.racyTakeover, .racyRoundedTakeover].contains(flaw), !isBusy, holds[lock] != nil {
                 takeovers[lock] = now
@@ -158,6 +161,44 @@ struct AbandonedLockTests {
         #expect(locks.tally.freed == 8)
         #expect(locks.tally.hasHeldLock == crashes && !server.hasTwoHolders)
         #expect(locks.tally.refusedHalfDone == (crashes ? 1 : 0))
+    }
+
+    /// Runs a drill whose command takes from 1 s to 1.2 s, and then the test of its leases.
+    private func drill(on server: Server, arrival: PlannedTrial.Arrival) throws -> AbandonedLockTally {
+        var plan = try plan("1s run: restart")
+        plan.subject = .external
+        plan.systemFile = "mine.yaml"
+        plan.arrival = arrival
+        let locks = AbandonedLocks(plan, rivals: [0], requestsWithLease: server.requests)
+        let holders = try #require(locks.drillHolders)
+        holders.leadUp(at: 0, windowStart: 0)
+        server.run(until: .seconds(1))
+        holders.noteCommand(at: server.now)
+        server.run(until: .milliseconds(1_200))
+        holders.noteEndOfCommands(at: server.now)
+        server.run(until: .seconds(4))
+        locks.stopBusyHolders(at: server.now)
+        locks.visits(at: server.now).run(at: server.now) { _ in }
+        server.run(until: .seconds(170))
+        return locks.tally
+    }
+
+    @Test("a drill's command meets busy holders, who work only around it", arguments: [false, true])
+    func struck(crashes: Bool) throws {
+        let server = Server(.none)
+        server.crash = crashes ? .milliseconds(1_100) : nil
+        let tally = try drill(on: server, arrival: .closed(thinkNanoseconds: 0))
+        #expect(tally.struck == 4 && tally.hasHeldLock == crashes && tally.refusedStruck == (crashes ? 1 : 0))
+        let ofHolders = server.arrivals.filter { $0 < .seconds(4) }
+        #expect(ofHolders.first == .milliseconds(900))
+        #expect((.milliseconds(1_690)...UInt64.milliseconds(1_700)).contains(try #require(ofHolders.last)))
+    }
+
+    @Test("they ask no more often than a load with a rate")
+    func pacedHolders() throws {
+        let server = Server(.none)
+        _ = try drill(on: server, arrival: .constant(perSecond: 50))
+        #expect(server.arrivals.count { $0 < .seconds(4) } == 40)
     }
 
     @Test("an interruption releases the locks of busy holders whose requests are still under way")

@@ -65,7 +65,7 @@ struct QuietRepeatTests {
     }
 
     @Test(
-        "a drill gets busy holders only if it may be repeated and has no pauses, and otherwise says so",
+        "a drill gets busy holders in a repeat if it may have one without pauses, and otherwise beside its load",
         arguments: [false, true], [UInt64(0), 1_000_000])
     func busyDrill(isAllowed: Bool, think: UInt64) throws {
         var seen = try fencedLock()
@@ -79,7 +79,8 @@ struct QuietRepeatTests {
         seen.faults = [FaultRecord(fault: "run: restart", afterNanoseconds: .seconds(1))]
         let isRepeated = isAllowed && think == 0
         #expect(QuietRepeat.all(after: seen, isSearch: false).count == (isRepeated ? 1 : 0))
-        #expect((QuietRepeat.untested(in: seen) == nil) == isRepeated)
+        #expect(seen.measured.plan.hasHoldersAtCommands == !isRepeated)
+        #expect(QuietRepeat.untested(in: seen)?.contains("only by chance") == true)
     }
 
     @Test("only a user's fenced lock that would pass gets them")

@@ -93,6 +93,31 @@ struct OwnDrillTests {
         }
     }
 
+    @Test(
+        "the load's releases don't hide a lock that a command has left without a lease", .enabled(if: Tier.isAll),
+        arguments: ["sound", "crashing"])
+    func halfDoneRequest(way: String) async throws {
+        let text = """
+            service: lock
+            promise: exclusive
+            client:
+              http:
+                acquire: {method: PUT, path: /locks/$LOCK, body: $OWNER $LEASE_MS, busy: 409}
+                release: {method: PUT, path: /locks/$LOCK, body: $OWNER 0, not-held: 409}
+            """
+        try await OwnServers.with { servers in
+            let port = try await start(OwnSystem.python("shared_log.py"), "WAY=\(way)", in: servers)
+            let command = "cd \(servers.folder.path); touch crash; sleep 0.3; rm crash"
+            let run = try await OwnSystem.run(
+                text,
+                "--connect 127.0.0.1:\(port) --warm-up 0s --duration 4s --lease 2s --drill-evidence exit-code "
+                    + "--fault '1s run: \(command)'")
+            let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
+            let isCaught = verdict.reason?.contains("cut a request for a lock short") == true
+            #expect(way == "sound" ? verdict.isCorrect : isCaught, "\(run.result.testDescription)")
+        }
+    }
+
     @Test("a check that examines nothing is refused", arguments: ["true", "yes", "' '"])
     func emptyCheck(text: String) async throws {
         let run = try await OwnSystem.run(

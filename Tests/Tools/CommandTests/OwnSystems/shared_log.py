@@ -18,6 +18,7 @@ $WAY says what a restarted node lacks of the rows that it had applied:
 - timeless: nothing, but no lease ends that it grants from then on.
 - relapse: nothing at first. Its second restart loses the end of each running lease, until that is renewed.
 - halved: nothing, but it writes a lock before the end of its lease.
+- crashing: nothing, but while there is a file `crash`, it writes a lock without its lease and answers 500.
 - racy: nothing, but it takes an ended lease over 5 ms after it has checked that.
 - careless, checking, timing: nothing, but a release frees the lock of any holder.
 - shedding: nothing, but it refuses every 50th request with 503.
@@ -175,6 +176,8 @@ def handle(key, body, _):
         if is_taken_over:
             data[key] = None
         written, answer = apply(key, body)
+        if way == "crashing" and written.get(key) and os.path.exists("crash"):
+            written, answer = {key: (written[key][0], math.inf)}, (500, "")
         if way == "halved" and written.get(key):
             log.write(json.dumps([time.time(), key, (written[key][0], math.inf)]) + "\n")
             time.sleep(0.005)
