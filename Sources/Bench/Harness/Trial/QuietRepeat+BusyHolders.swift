@@ -58,7 +58,7 @@ extension QuietRepeat {
         let trial = seen.measured.plan
         guard trial.isDrill, trial.isFromFile, seen.load?.abandonedLocks != nil else { return nil }
         guard Assessment.record(of: seen).verdict.isCorrect else { return nil }
-        return "a server's crash within a request, because a drill meets that only by chance; "
-            + "without --connect, a crash is repeated many times"
+        return "a server's crash between two steps of one request, because a drill meets that only by chance; "
+            + "with start: in the file and a kill instead of --connect, the crash is repeated many times"
     }
 }

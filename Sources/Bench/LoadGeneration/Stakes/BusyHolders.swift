@@ -38,8 +38,8 @@ final class BusyHolders {
     /// How many new locks they may take after each start. A library may keep something for each on running servers.
     private let newLocksPerStart: Int
     private var newLocksLeft = 0
-    /// How long each rests between its locks.
-    private let pause: UInt64
+    /// How often each takes a lock; zero for as often as it can.
+    private let period: UInt64
     /// Whether another begins when a request has failed.
     private let areReplaced: Bool
     private let requests: StakedLock.Requests
@@ -73,7 +73,7 @@ final class BusyHolders {
             newLocksPerStart = 12
             nextUser = PlannedTrial.firstUserOfCommands
         }
-        pause = purpose == .command ? plan.pauseOfHolders(count: size) : 0
+        period = purpose == .command ? plan.pauseOfHolders(count: size) : 0
         areReplaced = purpose != .command
         leastLease = plan.workload.leaseNanoseconds
         requests = requestsWithLease(leastLease)
@@ -132,10 +132,19 @@ final class BusyHolders {
 
     private func goOn(from number: UInt16, as holder: Holder, at now: UInt64) {
         guard stops == holder.stops else { return leave(as: holder.user, at: now) }
-        requests.setAlarm(now + pause) { [self] now in
+        requests.setAlarm(nextTurn(of: holder, after: now)) { [self] now in
             guard stops == holder.stops else { return leave(as: holder.user, at: now) }
-            take(holder.takesNewLocks && newLocksLeft > 0 ? newLock() : number, as: holder)
+            // Only a new grant shows that a failed release hasn't left the lock without a lease.
+            let movesOn = holder.takesNewLocks && newLocksLeft > 0 && !requests.hasFailedRelease(number)
+            take(movesOn ? newLock() : number, as: holder)
         }
+    }
+
+    /// Their turns are spread over the period, or all would rest at the same time.
+    private func nextTurn(of holder: Holder, after now: UInt64) -> UInt64 {
+        guard period > 0 else { return now }
+        let phase = period / UInt64(size) * UInt64(holder.client)
+        return now + period - (now + phase) % period
     }
 
     private func note(_ number: UInt16, of holder: Holder) {

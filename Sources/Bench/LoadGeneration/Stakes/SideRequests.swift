@@ -22,6 +22,7 @@ final class SideRequests<ProvidedService: Service> {
     private var nextID: UInt64 = 1 << 39
     private var isClosed = false
     private var nextLock: UInt16 = 0
+    private var locksOfFailedReleases: Set<UInt16> = []
     private var rewrites = 0
     var renewals = 0
     var leftovers: Leftovers
@@ -122,10 +123,19 @@ final class SideRequests<ProvidedService: Service> {
                 let makeSource = { source.init(stakedLock: lock, user: $0, options: options) }
                 acquire(
                     from: makeSource, user: user, client: client, onEffect: { self.leftovers.note(lock: lock) },
-                    then: then)
+                    onRelease: { self.note(release: $0, of: lock) }, then: then)
             },
             setAlarm: { [self] in session.loop.alarms.set(at: $0, $1) },
-            marker: { source.marker(ofStakedLock: $0, options: options) })
+            marker: { source.marker(ofStakedLock: $0, options: options) },
+            hasFailedRelease: { [self] in locksOfFailedReleases.contains($0) })
+    }
+
+    private func note(release answer: Answer, of lock: UInt16) {
+        if case .answered = answer {
+            locksOfFailedReleases.remove(lock)
+        } else {
+            locksOfFailedReleases.insert(lock)
+        }
     }
 
     /// The reads of the keys that get one more write after faults.
@@ -160,7 +170,8 @@ final class SideRequests<ProvidedService: Service> {
     /// - Parameter onEffect: called if the lock was granted, or may have been.
     func acquire(
         from makeSource: (_ owner: Int) -> any LockStakingSource, user: Int, client turn: Int,
-        onEffect: @escaping () -> Void = {}, then: @escaping (StakedLock.Release?, UInt64) -> Void
+        onEffect: @escaping () -> Void = {}, onRelease: @escaping (Answer) -> Void = { _ in },
+        then: @escaping (StakedLock.Release?, UInt64) -> Void
     ) {
         let plan = session.plan
         let client = livingClient(turn)
@@ -173,7 +184,13 @@ final class SideRequests<ProvidedService: Service> {
             if case .indeterminate = answer { onEffect() }
             guard let release = source.followUp(note, answer)?.operation else { return then(nil, now) }
             onEffect()
-            then({ done in self.send(release, by: client) { done($1) } }, now)
+            let sendRelease: StakedLock.Release = { done in
+                self.send(release, by: client) { answer, now in
+                    onRelease(answer)
+                    done(now)
+                }
+            }
+            then(sendRelease, now)
         }
     }
 

@@ -19,6 +19,8 @@ final class StakedLock {
             (_ lock: UInt16, _ user: Int, _ client: Int, _ then: @escaping (Release?, _ now: UInt64) -> Void) -> Void
         var setAlarm: (_ due: UInt64, @escaping (_ now: UInt64) -> Void) -> Void
         var marker: (_ lock: UInt16) -> String? = { _ in nil }
+        /// Whether the latest release of a lock has ended without an answer.
+        var hasFailedRelease: (_ lock: UInt16) -> Bool = { _ in false }
     }
 
     private enum State { case wanted, held, challenged, released }

@@ -38,6 +38,9 @@ struct AbandonedLockTests {
         var now: UInt64 = 0
         var holds: [UInt16: (since: UInt64, lease: UInt64)] = [:]
         var hasTwoHolders = false
+        /// Whether it is the release of a lock's first grant that the crash cuts short.
+        var crashesInRelease = false
+        private var failedReleases: Set<UInt16> = []
         /// When each lock was asked for.
         var arrivals: [UInt64] = []
         /// The next grant after this time gets no lease, and its request fails.
@@ -58,7 +61,7 @@ struct AbandonedLockTests {
                     self.locks += 1
                     return self.locks
                 }, acquire: { lock, _, client, then in self.acquire(lock, lease: lease, by: client, then) },
-                setAlarm: { self.alarms.append(($0, $1)) })
+                setAlarm: { self.alarms.append(($0, $1)) }, hasFailedRelease: { self.failedReleases.contains($0) })
         }
 
         private func end(of hold: (since: UInt64, lease: UInt64), for client: Int) -> UInt64 {
@@ -86,7 +89,7 @@ struct AbandonedLockTests {
             if isBusy, flaw == .renewsOnRefusal { holds[lock] = (now, lease) }
             guard !isBusy, !isDown else { return alarms.append((now + .milliseconds(500), { then(nil, $0) })) }
             let isFirstGrant = granted.insert(lock).inserted
-            if let crash, now >= crash, isFirstGrant == crashesInFirstGrant {
+            if let crash, now >= crash, isFirstGrant == crashesInFirstGrant, !crashesInRelease {
                 self.crash = nil
                 holds[lock] = (now, .seconds(1_000))
                 return alarms.append((now, { then(nil, $0) }))
@@ -97,6 +100,11 @@ struct AbandonedLockTests {
             let release: StakedLock.Release = { [self] done in
                 holds[lock] = nil
                 leaseEnds[lock] = nil
+                if let crash, now >= crash, isFirstGrant, crashesInRelease {
+                    self.crash = nil
+                    holds[lock] = (now, .seconds(1_000))
+                    failedReleases.insert(lock)
+                }
                 alarms.append((now, done))
             }
             alarms.append((now + .milliseconds(1), { then(release, $0) }))
@@ -194,11 +202,20 @@ struct AbandonedLockTests {
         #expect((.milliseconds(1_690)...UInt64.milliseconds(1_700)).contains(try #require(ofHolders.last)))
     }
 
-    @Test("they ask no more often than a load with a rate")
+    @Test("one that takes new locks doesn't forget one whose release has failed")
+    func struckRelease() throws {
+        let server = Server(.none)
+        server.crash = .seconds(1)
+        server.crashesInRelease = true
+        #expect(try drill(on: server, arrival: .constant(perSecond: 20)).refusedStruck == 1)
+    }
+
+    @Test("they ask in turns, as often as a load with a rate")
     func pacedHolders() throws {
         let server = Server(.none)
         _ = try drill(on: server, arrival: .constant(perSecond: 50))
-        #expect(server.arrivals.count { $0 < .seconds(4) } == 40)
+        let turns = server.arrivals.filter { (.seconds(1)..<UInt64.milliseconds(1_600)).contains($0) }
+        #expect(turns == (0..<30).map { .milliseconds(1_000 + 20 * $0) })
     }
 
     @Test("an interruption releases the locks of busy holders whose requests are still under way")
