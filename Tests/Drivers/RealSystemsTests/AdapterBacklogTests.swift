@@ -24,6 +24,17 @@ struct AdapterBacklogTests {
         #expect(isOtherServed)
     }
 
+    @Test("a further adapter that was stopped causes no warning, and its successor begins afresh")
+    func furtherAdapter() {
+        var backlog = AdapterBacklog()
+        var lane = AdapterBacklog.Lane(adapter: 3, isRead: false, starts: 1)
+        for _ in 0..<16 { backlog.noteTimeout(in: lane, at: 0) }
+        #expect((1...3).filter { backlog.admits(to: lane, at: $0) } == [1])
+        lane.starts = 2
+        #expect((1...3).filter { backlog.admits(to: lane, at: $0) } == [1, 2, 3])
+        #expect(!backlog.hasWithheld)
+    }
+
     @Test("a success at another shard frees only its own place")
     func shard() {
         var backlog = Self.stalled

@@ -9,6 +9,8 @@ struct AdapterBacklog: Sendable {
     struct Lane: Hashable {
         let adapter: Int
         let isRead: Bool
+        /// How often a further adapter has been started; zero for one of the load. Its requests end with its process.
+        var starts = 0
     }
 
     private struct Stall {
@@ -32,6 +34,7 @@ struct AdapterBacklog: Sendable {
     private static let partsOfStall: UInt64 = 8
 
     private var lanes: [Lane: State] = [:]
+    /// Whether a request of the load has been kept back.
     private(set) var hasWithheld = false
 
     mutating func admits(to lane: Lane, at now: UInt64) -> Bool {
@@ -41,7 +44,7 @@ struct AdapterBacklog: Sendable {
         } else if now >= stall.nextProbe {
             stall.nextProbe = now + max(now - min(now, stall.start), .seconds(1)) / Self.partsOfStall
         } else {
-            hasWithheld = true
+            if lane.starts == 0 { hasWithheld = true }
             return false
         }
         lanes[lane]?.stall = stall

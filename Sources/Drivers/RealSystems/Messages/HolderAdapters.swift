@@ -31,6 +31,7 @@ final class HolderAdapters: @unchecked Sendable {  // only the trial's thread us
     /// The ones among them that take new requests.
     private let activeShift = Guarded(0..<0)
     private let readySpares = Guarded<[Int]>([])
+    private let launches = Guarded<[Int: Int]>([:])
     private var groups: [Int: ProcessGroup] = [:]
     private var launchError: (any Error)?
     private var failureOfShifts: DeploymentError?
@@ -66,6 +67,8 @@ final class HolderAdapters: @unchecked Sendable {  // only the trial's thread us
     }
 
     func end() { groups = [:] }
+
+    func starts(at place: Int) -> Int { launches.value[place] ?? 0 }
 
     /// The place of the adapter for a user's next lock; nil if there is none for it.
     func place(of tester: LeaseTester, client: Int) -> Int? {
@@ -138,6 +141,7 @@ final class HolderAdapters: @unchecked Sendable {  // only the trial's thread us
 
     private func launch(_ places: some Sequence<Int>) {
         for place in places {
+            launches.update { $0[place, default: 0] += 1 }
             do {
                 let own = ofSpares.contains(place) ? filterOfSpares : nil
                 groups[place] = try startGroup(place, own ?? filterOfShifts)

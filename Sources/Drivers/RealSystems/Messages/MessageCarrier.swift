@@ -72,7 +72,8 @@ final class MessageCarrier: Connection, Carrier {
         guard !work.isOver, isOpen else { return }
         guard let node = node(for: request) else { return work.fail(NodeChoice.cutOff) }
         let place = request.holder ?? (ownAdapter?.node == node ? ownAdapter?.place ?? node : node)
-        let lane = AdapterBacklog.Lane(adapter: place, isRead: request.isRead)
+        let starts = request.holder.flatMap { servers.adapters.value?.holders?.starts(at: $0) } ?? 0
+        let lane = AdapterBacklog.Lane(adapter: place, isRead: request.isRead, starts: starts)
         guard admits(to: lane) else {
             if request.holder == nil { choice.leave(node, forRead: request.isRead, wasSilent: true) }
             return work.fail(.notDone(.unreachable, "the adapter hasn't answered earlier requests"))
