@@ -214,5 +214,13 @@ static inline int cseccomp_copy_descriptor(int process, int descriptor) {
     return (int)copy;
 }
 
+// Makes a socket drop all that arrives, or undoes that. Returns 0 or -1.
+static inline int cseccomp_deafen(int socket, bool is_deaf) {
+    struct sock_filter drop = BPF_STMT(BPF_RET | BPF_K, 0);
+    struct sock_fprog program = {1, &drop};
+    enum { level = 1, attach = 26, detach = 27 };  // SOL_SOCKET, SO_ATTACH_FILTER and SO_DETACH_FILTER
+    return (int)syscall(SYS_setsockopt, socket, level, is_deaf ? attach : detach, &program, sizeof program);
+}
+
 // Sends a signal to one thread. One for its process may go to a thread that waits in a call, and then reaches no other.
 static inline void cseccomp_signal_thread(int process, int thread, int number) { syscall(SYS_tgkill, process, thread, number); }

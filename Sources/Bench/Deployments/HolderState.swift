@@ -12,7 +12,9 @@ package enum HolderState: Sendable {
     case requestsHeld(passes: [Int])
     /// The same after that many sends have failed.
     case requestsFailing(counts: [Int])
-    /// Waits until that has struck the spares, and fails if it strikes none.
+    /// Each of the last spares loses the reply to one send, after as many as its number says.
+    case repliesLost(after: [Int])
+    /// Waits until calls of the spares are held or have failed, and fails if none is.
     case requestsStruck
     /// Waits until the spares have stopped to retry.
     case retriesEnded

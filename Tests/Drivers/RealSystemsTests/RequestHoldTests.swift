@@ -9,6 +9,38 @@ import Tier
     "An adapter's requests are held back", .needs("python3"), .enabled(if: CallFilter.obstacle == nil), .takingTurns,
     .timeLimit(.minutes(2)))
 struct RequestHoldTests {
+    /// Prints the request that the server gets, and what the client reads after the reply has been sent.
+    private static let exchanges = """
+        import socket
+        listener = socket.create_server(('127.0.0.1', 0))
+        for _ in range(3):
+            client = socket.create_connection(listener.getsockname())
+            server, _ = listener.accept()
+            client.send(b'request')
+            server.send(b'reply')
+            print(server.recv(9).decode(), client.recv(9).decode() or 'end', flush=True)
+        """
+
+    @Test("a lost reply ends the connection after the server has got the request")
+    func lostReply() async throws {
+        let folder = FileManager.default.temporaryDirectory.appending(path: "lost-reply-\(UUID())")
+        try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
+        defer { try? FileManager.default.removeItem(at: folder) }
+        try Self.exchanges.write(to: folder.appending(path: "both.py"), atomically: true, encoding: .utf8)
+        let output = folder.appending(path: "output")
+
+        let hold = RequestHold()
+        let filter = try #require(try CallFilter([hold], loop: nil))
+        defer { filter.stop() }
+        hold.begin([7: .lostReply(after: 2)])
+        let program = try filter.start(7) {
+            try ProcessGroup("python3 -B both.py", in: folder.path, output: output.path, environment: [:])
+        }
+        while program.status == nil { try await Task.sleep(for: .milliseconds(5)) }
+        hold.end()
+        #expect(try String(contentsOf: output, encoding: .utf8) == "request reply\nrequest end\nrequest reply\n")
+    }
+
     /// After each step it prints whether that came before or after the hold's end.
     private static let script = """
         import os, socket

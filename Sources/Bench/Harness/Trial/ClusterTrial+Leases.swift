@@ -38,7 +38,7 @@ extension ClusterTrial {
         }
         if plan.hasHoldersAtCommands { dismissDrillHolders() }
         if killsBusyHolders { killBusyHolders() }
-        let gapOfReleases = killsBusyHolders && plan.cutsClients ? failReleases() : nil
+        let gapOfReleases = killsBusyHolders && plan.cutsClients ? breakConnections() : nil
         load.awaitTest(.abandonLastLocks, environment.interruption)
         if plan.hasBusyHolders { setHolders(.sparesKilled) }
         if !setHolders(.allStopped) || plan.hasBusyHolders { seen.load?.failureOfHolders = failureOfHolders }

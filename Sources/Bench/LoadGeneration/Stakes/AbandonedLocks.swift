@@ -18,7 +18,7 @@ final class AbandonedLocks {
         case halfDone
         /// The same, for one that a drill's command has met.
         case struck
-        /// Its release has failed, and its library still runs.
+        /// Its release has failed or a reply was lost, and its library still runs.
         case unreleased
     }
 

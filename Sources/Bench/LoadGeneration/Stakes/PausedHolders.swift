@@ -34,6 +34,8 @@ final class PausedHolders {
     }
     private var locks: [Lock] = []
     private var idleHolders = 0
+    /// The locks that the latest idle holders haven't got in time, with their clients.
+    private var ungranted: [UInt16: Int] = [:]
     /// The lease of the holders.
     private var lease: UInt64 = 0
     /// Nil while the library runs.
@@ -62,10 +64,12 @@ final class PausedHolders {
     func startIdleHolders(lease: UInt64, at now: UInt64, then done: @escaping () -> Void) {
         self.lease = lease
         locks = []
+        ungranted = [:]
         var open = Self.mostLocks
         var isLate = false
         for client in 0..<Self.mostLocks {
             let number = requests.newLock()
+            ungranted[number] = client
             idleHolders += 1
             let user = PlannedTrial.firstIdleUser + idleHolders
             requestsWithLease(lease).acquire(number, user, client) { [self] release, _ in
@@ -74,6 +78,7 @@ final class PausedHolders {
                 if isLate {
                     release { _ in }
                 } else {
+                    ungranted[number] = nil
                     locks.append(Lock(number: number, client: client, release: release, staysFree: client % 8 == 0))
                 }
             }
@@ -89,14 +94,19 @@ final class PausedHolders {
     }
 
     /// Releases too, and gives the locks up. Calls back when the library has answered, or most of the lease is over.
+    ///
+    /// They include the locks that weren't granted. If only the reply was lost, the library's session may keep one.
     func abandonIdleHolders(at now: UInt64, then done: @escaping ([BusyHolders.Lock], UInt64) -> Void) {
         let abandoned = locks.compactMap { lock in
             lock.release.map { BusyHolders.Lock(number: lock.number, client: lock.client, lease: lease, release: $0) }
         }
+        let inDoubt = ungranted.sorted { $0.key < $1.key }.map { number, client in
+            BusyHolders.Lock(number: number, client: client, lease: lease) { [requests] in requests.setAlarm(now, $0) }
+        }
         locks = []
         var open = abandoned.count
         for lock in abandoned { lock.release { _ in open -= 1 } }
-        wait(at: now, until: now + lease / 8 * 5, for: { open == 0 }) { done(abandoned, $0) }
+        wait(at: now, until: now + lease / 8 * 5, for: { open == 0 }) { done(abandoned + inDoubt, $0) }
     }
 
     // MARK: During the pause

@@ -9,7 +9,7 @@ package struct AbandonedLockTally: Sendable, Codable, Equatable {
     package var halfDone = 0
     /// The same for the busy holders that a drill's commands have met.
     package var struck = 0
-    /// How many had a release that was made to fail.
+    /// How many come from the test that lets releases fail, and loses replies.
     package var unreleased = 0
     /// How many of all have gone to another user.
     package var freed = 0

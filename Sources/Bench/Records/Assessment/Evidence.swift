@@ -64,8 +64,8 @@ struct Evidence {
         guard tally.refused > 0 else { return "not even free locks were granted when the end of leases was tested" }
         let time = DurationText.write(record.plan.patienceWithAbandonedLocks)
         guard tally.refusedUnreleased < tally.refused else {
-            return
-                "a release failed, and that lock was still held \(time) after its lease; the library may go on renewing it"
+            return "a release failed or a grant's reply was lost, and that lock was still held \(time) after its "
+                + "lease; the library may go on renewing it"
         }
         let cause =
             record.plan.hasBusyHolders || tally.refusedStruck > 0

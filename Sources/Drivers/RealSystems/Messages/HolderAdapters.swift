@@ -98,6 +98,7 @@ final class HolderAdapters: @unchecked Sendable {  // only the trial's thread us
         case .sparesNudged: nudgeSpares()
         case .requestsHeld(let passes): try holdRequests(passes.map(RequestHold.Lead.passes))
         case .requestsFailing(let counts): try holdRequests(counts.map(RequestHold.Lead.failures))
+        case .repliesLost(let counts): try holdRequests(counts.map(RequestHold.Lead.lostReply), ofLast: true)
         case .requestsStruck: try awaitStrikes()
         case .retriesEnded: awaitEndOfRetries(within: patience)
         case .requestsFreed: requestHold.end()
@@ -110,9 +111,10 @@ final class HolderAdapters: @unchecked Sendable {  // only the trial's thread us
         send(SIGCONT, to: ofShifts.lowerBound..<ofSpares.upperBound)
     }
 
-    private func holdRequests(_ leads: [RequestHold.Lead]) throws {
+    private func holdRequests(_ leads: [RequestHold.Lead], ofLast: Bool = false) throws {
         guard filterOfSpares != nil else { throw DeploymentError(CallFilter.obstacle ?? "'watch-connections' is off") }
-        let adapters = readySpares.value.map(Links.adapter(at:))
+        var adapters = readySpares.value.map(Links.adapter(at:))
+        if ofLast { adapters.reverse() }
         requestHold.begin(Dictionary(uniqueKeysWithValues: zip(adapters, leads)))
     }
 

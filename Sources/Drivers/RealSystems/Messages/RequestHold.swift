@@ -7,11 +7,14 @@ import Records
 ///
 /// A signal would have to strike in the microseconds between a library's last check and its call.
 final class RequestHold: CallWatcher {
-    /// What becomes of an adapter's next calls. All that follow those wait.
+    /// What becomes of an adapter's next calls.
     enum Lead {
+        /// All that follow these wait.
         case passes(Int)
-        /// Sends break their connections. Files aren't touched meanwhile.
+        /// The same, but these sends break their connections. Files aren't touched meanwhile.
         case failures(Int)
+        /// The send after so many reaches its server, and its connection ends before the reply. No call waits.
+        case lostReply(after: Int)
     }
 
     private enum Target { case connection, file, unknown }
@@ -23,6 +26,8 @@ final class RequestHold: CallWatcher {
         /// The adapters of which a call has failed or waits.
         var struck: Set<Int> = []
         var latestFailure: UInt64 = 0
+        /// Copies of the sockets that get no reply. They keep the connections open for the requests.
+        var deafSockets: [Int32] = []
     }
 
     private let state = Guarded(State())
@@ -41,6 +46,11 @@ final class RequestHold: CallWatcher {
     func end() {
         state.update { state in
             for call in state.held { call.release() }
+            for socket in state.deafSockets {
+                shutdown(socket, Int32(SHUT_RDWR))
+                cseccomp_deafen(socket, false)
+                close(socket)
+            }
             state = State()
         }
     }
@@ -60,6 +70,11 @@ final class RequestHold: CallWatcher {
                 guard target == .connection, Self.breakConnection(of: call) else { return }
                 state.leads[call.member] = .failures(count - 1)
                 state.latestFailure = MonotonicClock.now()
+            case .lostReply(let count):
+                guard target == .connection else { return }
+                state.leads[call.member] = count > 0 ? .lostReply(after: count - 1) : nil
+                if count == 0, let socket = Self.deafenSocket(of: call) { state.deafSockets.append(socket) }
+                return
             }
             state.struck.insert(call.member)
             isTaken = true
@@ -74,6 +89,15 @@ final class RequestHold: CallWatcher {
         close(socket)
         call.answer(error: ECONNRESET)
         return true
+    }
+
+    /// The send must succeed, since a library may rightly repeat a request that it couldn't send.
+    private static func deafenSocket(of call: HeldCall) -> Int32? {
+        guard let socket = call.copySocket() else { return nil }
+        // Without the filter, a quick reply could still be read.
+        cseccomp_deafen(socket, true)
+        shutdown(socket, Int32(SHUT_RD))
+        return socket
     }
 
     /// Nil for a call by which one thread only wakes another.

@@ -158,6 +158,15 @@ struct LeaseEndTests {
     }
 
     @Test(
+        "nor one that keeps a lock after the reply to its acquisition was lost", .enabled(if: Tier.isAll),
+        arguments: ["orphaning", "counting"])
+    func lostReply(way: String) async throws {
+        let flags = "--think 300ms --lease 1s --timeout 3s --fault '1s partition c0|rest for 1s'"
+        let (record, text) = try await run(way: way, client: Self.renewing, nodes: 1, flags: flags)
+        #expect(record.verdict.reason?.contains(/reply was lost|never granted again/) == true, "\(text)")
+    }
+
+    @Test(
         "the pause of a named client tests late releases too", .enabled(if: Tier.isAll),
         arguments: [renewing, requests(lease: "$LEASE_MS")])
     func namedClient(client: String) async throws {

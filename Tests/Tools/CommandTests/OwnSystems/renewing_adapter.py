@@ -8,6 +8,8 @@ If it is `forcing`, a release that has failed is followed by one that ignores th
 If it is `clinging`, a lock is renewed for ever after its release has failed.
 If it is `restoring`, a renewal that has failed takes the lock whoever holds it.
 If it is `cleaning`, an acquisition that has failed frees the lock whoever holds it.
+If it is `orphaning`, a release frees only a lock whose grant has arrived.
+If it is `counting`, an acquisition that has failed is repeated, and the lock then needs two releases.
 If it is `quitting`, the process ends after a pause of two seconds.
 """
 
@@ -25,6 +27,7 @@ heartbeat.touch()
 held = {}
 ends = {}
 lost = set()
+counts = {}
 
 
 def renew():
@@ -62,7 +65,34 @@ def release_or_cling(request):
     return refusal
 
 
+def ask_and_count(request):
+    owner = request["owner"]
+    if request["type"] == "release":
+        return release_counted(request)
+    refusal = put(request, heartbeat.name)
+    if refusal.get("code") == 0 and os.environ["WAY"] == "counting" and not put(request, "mine"):
+        counts[owner] = 2
+        return {}
+    if not refusal:
+        counts[owner] = 1
+    return refusal
+
+
+def release_counted(request):
+    count = counts.pop(request["owner"], 0)
+    if count == 1:
+        threading.Thread(target=insist, args=[request], daemon=True).start()
+    return {} if count else {"type": "error", "code": 22}
+
+
+def insist(request):
+    while put(request, "0").get("code") == 0:
+        time.sleep(0.1)
+
+
 def ask(request):
+    if os.environ["WAY"] in ("orphaning", "counting"):
+        return ask_and_count(request)
     if request["type"] == "release" and os.environ["WAY"] == "clinging":
         return release_or_cling(request)
     held.pop(request["owner"], None)
