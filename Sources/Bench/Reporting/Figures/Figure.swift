@@ -160,7 +160,8 @@ struct Figure: Sendable {
         if let quantile, row.repetitions.count == 1 || reading.certainty == .tooFewSamples,
             var cell = PercentileText.cell(row.repetitions[0], quantile: quantile)
         {
-            cell.text = reading.text
+            let isShown = row.repetitions[0].isDecidedByFault(atQuantile: quantile)
+            cell.text = reading.certainty == .tooFewSamples && isShown ? reading.number : reading.text
             return cell
         }
         let range = "\(format(reading.low)) – \(format(reading.high))"

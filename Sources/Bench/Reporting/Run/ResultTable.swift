@@ -129,6 +129,8 @@ enum PercentileText {
         case .interval(let interval):
             let upper = interval.upper.isFinite ? "– \(HumanUnits.duration(interval.upper))" : "or more"
             return Table.Cell(text: point, detail: "\(HumanUnits.duration(interval.lower)) \(upper)")
+        case .tooFew where row.isDecidedByFault(atQuantile: quantile):
+            return Table.Cell(text: point, detail: "no interval")
         case .tooFew(let needed):
             return Table.Cell(
                 text: "n/a", detail: "needs \(HumanUnits.count(needed)) independent samples",
@@ -137,5 +139,15 @@ enum PercentileText {
         case .unbounded: return Table.Cell(text: "≥ \(point)")
         case .dependenceUnknown: return Table.Cell(text: point, detail: "no interval")
         }
+    }
+}
+
+extension MetricRow {
+    /// Whether a percentile lacks an interval although there are enough samples, since a fault has made them alike.
+    ///
+    /// A longer window wouldn't help. So the value is shown, but ranks nothing.
+    func isDecidedByFault(atQuantile quantile: Double) -> Bool {
+        guard case .tooFew(let needed) = operation.interval(ofQuantile: quantile) else { return false }
+        return !plan.faults.isEmpty && operation.completed >= UInt64(needed)
     }
 }

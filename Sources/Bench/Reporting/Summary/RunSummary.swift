@@ -148,8 +148,10 @@ struct RunSummary {
         let doubt = single?.row.gravestDoubt.flatMap {
             isOutage && [.errors, .stoodStill, .notSteady].contains($0) ? nil : $0
         }
+        let isInvalid = results.records.contains { !$0.validity.isValid }
         let doubts = doubt.map {
-            [Sentence(text: ownWords(for: $0) ?? $0.sentence, tone: .doubt)]
+            let effect = isInvalid && [.noisyHost, .generatorLimited].contains($0) ? " The figures aren't valid." : ""
+            return [Sentence(text: (ownWords(for: $0) ?? $0.sentence) + effect, tone: .doubt)]
         }
         let sentences =
             stories.dropFirst(Self.mostStories.told).prefix(Self.mostStories.named).map(\.headline)

@@ -37,7 +37,8 @@ struct TrialLatency {
         }
         let isInferred = labels.last == "not served" && row.plan.isClosedLoop
         let explanation = "Not served: errors, and what their clients would have sent in that time."
-        let conclusion = isInferred ? explanation : ""
+        let waits = row.plan.faults.isEmpty ? "" : " A request that only waited through an outage counts once."
+        let conclusion = isInferred ? explanation + waits : ""
         let total = counts.reduce(0) { $0 + Double($1) }
         let highest = Double(counts.max() ?? 1)
         let rows = zip(labels, counts).map { label, count in

@@ -26,6 +26,18 @@ struct MeasureTests {
         #expect([record].glance.contains("c2 got 10 % of an even share"))
     }
 
+    @Test("a percentile that a fault's outage decides is shown without an interval", arguments: [100, 10_000])
+    func percentileInOutage(count: UInt64) throws {
+        var record = TrialRecord.made("raft")
+        record.operations = [Self.operation("put", [1_000_000: count / 10 * 9, 2_000_000_000: count / 10])]
+        record.operations[0].effectiveSamples = [EffectiveSample(quantile: 0.99, size: 10)]
+        record.plan.arrival = .constant(perSecond: 1_000)
+        let text = { Figure.p99.cell(of: ResultRow.all(of: [record])[0]).text }
+        #expect(text() == "n/a")
+        record.plan.faults = [try TimedFault(parsing: "1s kill 0")]
+        #expect((text() == "n/a") == (count == 100))
+    }
+
     @Test("the bars add up to all operations, with outliers and those that weren't served", arguments: [4, 8, 12])
     func sum(mostBuckets: Int) throws {
         let record = TrialRecord.made("raft").with {
