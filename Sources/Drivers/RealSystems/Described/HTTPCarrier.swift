@@ -102,7 +102,10 @@ final class HTTPCarrier: Carrier {
             if response.isUnbounded, request.verb == .get, case .success(.done(let value))? = outcome,
                 carrier.servers.values.isCutShort(value)
             {
-                return connection.refuse(work, .unknown(.disconnected, "the connection ended before a whole value"))
+                let text = "the connection ended before a whole value"
+                // Only a fault explains that. The server may have read half of a value.
+                let isExplained = !carrier.servers.request.plan.faults.isEmpty
+                return connection.refuse(work, isExplained ? .unknown(.disconnected, text) : .malformed(text))
             }
             (work.connection, work.giveBack) = (nil, nil)
             carrier.idle[connection.server].append(route)

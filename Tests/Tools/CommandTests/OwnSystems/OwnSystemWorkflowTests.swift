@@ -75,6 +75,13 @@ struct OwnSystemWorkflowTests {
         #expect(run.records.map(\.verdict) == [.correct], "\(run.result.testDescription)")
     }
 
+    @Test("half of a value in such a body is no lost answer unless a fault explains it")
+    func tornRead() async throws {
+        let text = OwnSystem(lie: "torn-read", every: 5).text
+        let run = try await OwnSystem.run(text, Self.load, environment: ["VERSION": "HTTP/1.0"])
+        #expect(run.records.first?.verdict.reason?.contains("didn't fit") == true, "\(run.result.testDescription)")
+    }
+
     @Test("a running server is reached over TLS with a secret header, and gets no keys that can't be removed")
     func running() async throws {
         try await OwnServers.with { servers in

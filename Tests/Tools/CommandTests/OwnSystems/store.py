@@ -61,6 +61,8 @@ def serve_store(kind, key, request):
             return error(20)
         if str(key).endswith("7") and lies("rot", key):
             return error(1000)
+        if lies("torn-read", key):
+            return {"value": ""}
         is_stale = first_values[key] != values[key] and lies("stale-read", key)
         return {"value": first_values[key] if is_stale else values[key]}
     if kind == "delete":
