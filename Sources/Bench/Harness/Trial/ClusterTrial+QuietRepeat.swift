@@ -44,6 +44,7 @@ extension ClusterTrial {
                 withBusyHolders += 1
             }
             seen = run(quiet, of: system, after: seen, environment)
+            if quiet.isUnderLoad { seen.excuseGapOfRepeat() }
             if !interruption.isRequested { sickness = check?.lastingFailure() }
             guard Assessment.record(of: seen).verdict.isCorrect else { break }
         }
@@ -70,11 +71,11 @@ extension ClusterTrial {
             let trial = try ClusterTrial(system, quiet.plan, own)
             defer { trial.stop() }
             let users = QuietUsers(quiet, after: first, of: trial.load, on: trial.deployment, environment.interruption)
-            trial.quietUsers = users
+            trial.quietUsers = quiet.isUnderLoad ? nil : users
             if quiet.plan.isDrill { try trial.refuseAbsences(seenBy: users.probe) }
             if quiet.plan.hasBusyHolders { trial.setHolders(.sparesStarted) }
             if try trial.take(LoadTurn(whole: quiet.plan)) {
-                seen.add(quietRepeat: trial.finish(), disturbance: users.disturbance)
+                seen.add(quietRepeat: trial.finish(), disturbance: trial.quietUsers?.disturbance)
                 seen.evidence = trial.keepEvidence(of: seen)
             }
         } catch {

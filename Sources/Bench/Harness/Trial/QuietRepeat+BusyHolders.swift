@@ -45,6 +45,11 @@ extension QuietRepeat {
         var cycle = plan.faults
         // The other nodes serve before these are back.
         cycle[0].cue = FaultCue(kills.count == plan.nodes ? .served : .up, plus: .milliseconds(150))
+        return repeating(cycle)
+    }
+
+    /// The same repeat with these faults several times.
+    func repeating(_ cycle: [TimedFault]) -> QuietRepeat {
         let downtime = max(1, cycle[cycle.count - 1].afterNanoseconds - cycle[0].afterNanoseconds)
         let times = min(
             max(Self.crashesInSeries.lowerBound, Self.downtimeOfSeries / downtime), Self.crashesInSeries.upperBound)

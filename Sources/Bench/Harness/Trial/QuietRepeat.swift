@@ -24,6 +24,8 @@ struct QuietRepeat {
     let span: Span
     /// How long no lock is held before the first fault. A server may clear the records of released locks away by then.
     var idleNanoseconds: UInt64 = 0
+    /// Whether the users never wait. It then only looks for a violation.
+    var isUnderLoad = false
 
     init(of trial: PlannedTrial, _ span: Span) {
         // One restart may drop what the next one needs.
@@ -32,7 +34,7 @@ struct QuietRepeat {
         self.span = span
     }
 
-    /// None unless a user's lock is about to pass faults.
+    /// None unless a user's lock or bank is about to pass faults.
     ///
     /// - Parameter isSearch: see ``TrialEnvironment/isSearch``. Only every fourth round then has one of each kind.
     static func all(after seen: Observations, isSearch: Bool) -> [QuietRepeat] {
@@ -40,7 +42,8 @@ struct QuietRepeat {
         guard trial.isFromFile, !trial.lacksQuietDrill, trial.faults.contains(where: \.threatensState) else {
             return []
         }
-        let repeats = ofCounter(after: seen, isSearch: isSearch) + ofLeases(after: seen, isSearch: isSearch)
+        var repeats = ofCounter(after: seen, isSearch: isSearch) + ofLeases(after: seen, isSearch: isSearch)
+        if !isSearch { repeats += ofTransfers(after: seen) }
         return !repeats.isEmpty && Assessment.record(of: seen).verdict.isCorrect ? repeats : []
     }
 
@@ -68,6 +71,7 @@ struct QuietRepeat {
 
     var notice: String {
         let faults = plan.isDrill ? "your commands" : plan.hasCommands ? "the faults and your commands" : "the faults"
+        if isUnderLoad { return "note: a fault meets a half-done transfer only by chance, so the faults are repeated" }
         guard !plan.hasBusyHolders else {
             return "note: a request that is cut short may leave a lock without its lease, so \(faults) are repeated"
         }

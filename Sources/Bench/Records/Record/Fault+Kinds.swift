@@ -69,7 +69,8 @@ extension TrialRecord {
 
     /// Says what happened in such a repeat.
     package var wordsOfQuietRepeat: String {
-        (plan.isDrill ? "your commands ran" : "fresh nodes got the faults") + " again while the load rested"
+        guard plan.family != .commit else { return "fresh nodes got the faults several times" }
+        return (plan.isDrill ? "your commands ran" : "fresh nodes got the faults") + " again while the load rested"
     }
 
     /// The faults that took effect, without the commands of a drill.

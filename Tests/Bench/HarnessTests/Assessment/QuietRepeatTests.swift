@@ -83,6 +83,22 @@ struct QuietRepeatTests {
         #expect(QuietRepeat.untested(in: seen)?.contains("only by chance") == true)
     }
 
+    @Test(
+        "a bank gets a series of the faults that end, under its own load",
+        arguments: [
+            ("1s kill 0; 2s restart 0", [16]), ("1s partition 0|1; 9s heal", [6]), ("1s kill 0", []),
+            ("1s power-off 0; 2s restart 0", []),
+        ])
+    func bank(planned: String, counts: [Int]) throws {
+        var seen = try fencedLock()
+        seen.measured.plan.family = .commit
+        seen.measured.plan.arrival = .constant(perSecond: 100)
+        seen.measured.plan.faults = try faults(planned)
+        let repeats = QuietRepeat.ofTransfers(after: seen)
+        #expect(repeats.map(\.plan.faults.count) == counts)
+        #expect(repeats.allSatisfy { $0.isUnderLoad && $0.plan.arrival == seen.measured.plan.arrival })
+    }
+
     @Test("only a user's fenced lock that would pass gets them")
     func need() throws {
         let sound = try fencedLock()

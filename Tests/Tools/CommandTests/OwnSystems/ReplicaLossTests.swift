@@ -56,6 +56,22 @@ struct ReplicaLossTests {
         #expect(way == "sound" ? verdict.isCorrect : isCaught, "\(run.result.testDescription)")
     }
 
+    @Test("a bank gets its crash several times", .enabled(if: Tier.isAll), arguments: ["worn", "sound"])
+    func repeatedCrash(way: String) async throws {
+        let text = """
+            service: bank
+            promise: atomic
+            options: {way: \(way)}
+            nodes: 1
+            start: \(OwnSystem.python("shared_log.py"))
+            client:
+              adapter: \(OwnSystem.python("bank_adapter.py"))
+            """
+        let run = try await OwnSystem.run(text, Self.crash.replacing("kill 1", with: "kill 0"))
+        let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
+        #expect(way == "sound" ? verdict.isCorrect : verdict.isViolated, "\(run.result.testDescription)")
+    }
+
     @Test(
         "the loss of one key of a million shows, also with two threads",
         arguments: Tier.sample(1, of: ["one", "unanswered", "sound"]))

@@ -19,6 +19,7 @@ $WAY says what a restarted node lacks of the rows that it had applied:
 - relapse: nothing at first. Its second restart loses the end of each running lease, until that is renewed.
 - halved: nothing, but it writes a lock before the end of its lease.
 - crashing: nothing, but while there is a file `crash`, it writes a lock without its lease and answers 500.
+- worn: nothing at first. Its second restart takes 1 from an account.
 - racy: nothing, but it takes an ended lease over 5 ms after it has checked that.
 - careless, checking, timing: nothing, but a release frees the lock of any holder.
 - shedding: nothing, but it refuses every 50th request with 503.
@@ -60,6 +61,12 @@ if way == "endless":
 starts = Path(os.environ["DATA"]) / "starts"
 with starts.open("a") as tally:
     tally.write(".")
+if way == "worn" and starts.stat().st_size == 3:
+    data["0"] -= 1
+    log.write(json.dumps([time.time(), "0", data["0"]]) + "\n")
+    log.seek(0)
+    for _ in rows:
+        log.readline()
 start = time.time()
 lost_leases = set()
 if way == "relapse" and starts.stat().st_size == 3:
