@@ -28,6 +28,8 @@ public struct DeploymentAbilities {
     /// Stops or resumes the processes that hold abandoned locks, since a library may renew its locks while it runs.
     /// Throws if those processes have failed to start. Nil if the clients have no library.
     package var setHolders: ((HolderState) throws -> Void)?
+    /// How many of them the latest ``HolderState`` has struck.
+    package var struckHolders: (() -> Int)?
     /// The number of the election that the latest leader to be found has won; nil if the members don't say.
     package var term: (() -> UInt64?)?
     /// Whether a restarted member takes connections. Without it, a member does as soon as its restart is applied.

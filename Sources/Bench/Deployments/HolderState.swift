@@ -12,11 +12,14 @@ package enum HolderState: Sendable {
     case requestsHeld(passes: [Int])
     /// The same after that many sends have failed.
     case requestsFailing(counts: [Int])
-    /// Each of the last spares loses the reply to one send, after as many as its number says.
-    case repliesLost(after: [Int])
-    /// Waits until calls of the spares are held or have failed, and fails if none is.
+    /// Each spare loses the reply to one send, after as many as its number says.
+    case repliesLost(after: [Int], ReplyLoss)
+    /// Waits until that has struck the spares, and fails if it strikes none.
     case requestsStruck
     /// Waits until the spares have stopped to retry.
     case retriesEnded
     case requestsFreed
 }
+
+/// What a library gets in place of a reply. It may repeat its request after only one of these.
+package enum ReplyLoss: Sendable { case silence, endOfConnection }

@@ -11,18 +11,22 @@ import Tier
 struct RequestHoldTests {
     /// Prints the request that the server gets, and what the client reads after the reply has been sent.
     private static let exchanges = """
-        import socket
+        import select, socket
         listener = socket.create_server(('127.0.0.1', 0))
-        for _ in range(3):
+        for turn in range(3):
             client = socket.create_connection(listener.getsockname())
             server, _ = listener.accept()
             client.send(b'request')
             server.send(b'reply')
-            print(server.recv(9).decode(), client.recv(9).decode() or 'end', flush=True)
+            request = server.recv(9).decode()
+            is_silent = turn == 1 and not select.select([client], [], [], 0.2)[0]
+            print(request, 'silence' if is_silent else client.recv(9).decode() or 'end', flush=True)
         """
 
-    @Test("a lost reply ends the connection after the server has got the request")
-    func lostReply() async throws {
+    @Test(
+        "a reply is lost although the server has got the request",
+        arguments: [(ReplyLoss.silence, "silence"), (.endOfConnection, "end")])
+    func lostReply(loss: ReplyLoss, sign: String) async throws {
         let folder = FileManager.default.temporaryDirectory.appending(path: "lost-reply-\(UUID())")
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(at: folder) }
@@ -32,13 +36,13 @@ struct RequestHoldTests {
         let hold = RequestHold()
         let filter = try #require(try CallFilter([hold], loop: nil))
         defer { filter.stop() }
-        hold.begin([7: .lostReply(after: 2)])
+        hold.begin([7: .lostReply(after: 2, loss)])
         let program = try filter.start(7) {
             try ProcessGroup("python3 -B both.py", in: folder.path, output: output.path, environment: [:])
         }
         while program.status == nil { try await Task.sleep(for: .milliseconds(5)) }
         hold.end()
-        #expect(try String(contentsOf: output, encoding: .utf8) == "request reply\nrequest end\nrequest reply\n")
+        #expect(try String(contentsOf: output, encoding: .utf8) == "request reply\nrequest \(sign)\nrequest reply\n")
     }
 
     /// After each step it prints whether that came before or after the hold's end.

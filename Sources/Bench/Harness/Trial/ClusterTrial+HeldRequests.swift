@@ -24,20 +24,13 @@ extension ClusterTrial {
         return nil
     }
 
-    /// Lets some spares lose the replies to acquisitions, and the releases of the others fail. The rivals then get
-    /// those locks, unless the library goes on renewing them.
+    /// Lets releases fail, and leaves their locks to the rivals. A library may go on renewing them.
     ///
     /// - Returns: what has stayed untested, and why; nil if nothing has.
-    func breakConnections() -> String? {
+    func failReleases() -> String? {
         guard setHolders(.sparesStarted) else { return nil }
-        // A library's first sends only set its connections up.
-        load.awaitTest(.startLastingHolders, environment.interruption)
-        load.awaitTest(.abandonIdleHolders, environment.interruption)
-        let half = HolderShifts(plan).spares / 2
-        setHolders(.repliesLost(after: Array(0..<half)))
-        load.awaitTest(.startLastingHolders, environment.interruption)
-        setHolders(.requestsFreed)
-        let counts = Array(repeating: Int.max, count: half)
+        load.awaitTest(.startLastingHolders(count: nil), environment.interruption)
+        let counts = Array(repeating: Int.max, count: HolderShifts(plan).spares)
         let isArmed = setHolders(.requestsFailing(counts: counts))
         load.awaitTest(.abandonIdleHolders, environment.interruption)
         let haveFailed = isArmed && setHolders(.requestsStruck)

@@ -38,7 +38,7 @@ extension ClusterTrial {
         }
         if plan.hasHoldersAtCommands { dismissDrillHolders() }
         if killsBusyHolders { killBusyHolders() }
-        let gapOfReleases = killsBusyHolders && plan.cutsClients ? breakConnections() : nil
+        let gapsOfConnections = killsBusyHolders && plan.cutsClients ? [failReleases(), loseReplies()] : []
         load.awaitTest(.abandonLastLocks, environment.interruption)
         if plan.hasBusyHolders { setHolders(.sparesKilled) }
         if !setHolders(.allStopped) || plan.hasBusyHolders { seen.load?.failureOfHolders = failureOfHolders }
@@ -47,7 +47,7 @@ extension ClusterTrial {
         let gap = tally.hasHeldLock || plan.hasBusyHolders ? nil : testFurther(after: tally)
         guard !environment.interruption.isRequested else { return }
         seen.load?.abandonedLocks = tally
-        untested = gap ?? gapOfReleases
+        untested = gap ?? gapsOfConnections.compactMap(\.self).first
     }
 
     /// Returns the first test that has found no chance to show a defect; nil if all have.

@@ -87,10 +87,10 @@ extension LoadSession {
     }
 
     /// Starts idle holders whose leases outlast a library's retries.
-    package func startLastingHolders() {
+    package func startLastingHolders(count: Int?) {
         let lease = min(plan.workload.leaseNanoseconds, PlannedTrial.longestLeaseWait)
         testPausedHolders { holders, _, done in
-            holders.startIdleHolders(lease: lease, at: MonotonicClock.now(), then: done)
+            holders.startIdleHolders(count: count, lease: lease, at: MonotonicClock.now(), then: done)
         }
     }
 

@@ -61,13 +61,13 @@ final class PausedHolders {
     }
 
     /// Starts holders that keep their locks until after the pause. Calls back when they have them.
-    func startIdleHolders(lease: UInt64, at now: UInt64, then done: @escaping () -> Void) {
+    func startIdleHolders(count: Int? = nil, lease: UInt64, at now: UInt64, then done: @escaping () -> Void) {
         self.lease = lease
         locks = []
         ungranted = [:]
-        var open = Self.mostLocks
+        var open = count ?? Self.mostLocks
         var isLate = false
-        for client in 0..<Self.mostLocks {
+        for client in 0..<open {
             let number = requests.newLock()
             ungranted[number] = client
             idleHolders += 1

@@ -58,6 +58,8 @@ extension DescribedServers {
         Patience(nanoseconds: system.file.startNanoseconds) { [request] in request.isCancelled }
     }
 
+    var struckHolders: Int { adapters.value?.holders?.struckSpares ?? 0 }
+
     var setHolders: ((HolderState) throws -> Void)? {
         guard system.shiftsOfHolders(in: request.plan) != nil else { return nil }
         return { [self] state in

@@ -68,6 +68,8 @@ final class HolderAdapters: @unchecked Sendable {  // only the trial's thread us
 
     func end() { groups = [:] }
 
+    var struckSpares: Int { requestHold.struckAdapters }
+
     func starts(at place: Int) -> Int { launches.value[place] ?? 0 }
 
     /// The place of the adapter for a user's next lock; nil if there is none for it.
@@ -98,7 +100,7 @@ final class HolderAdapters: @unchecked Sendable {  // only the trial's thread us
         case .sparesNudged: nudgeSpares()
         case .requestsHeld(let passes): try holdRequests(passes.map(RequestHold.Lead.passes))
         case .requestsFailing(let counts): try holdRequests(counts.map(RequestHold.Lead.failures))
-        case .repliesLost(let counts): try holdRequests(counts.map(RequestHold.Lead.lostReply), ofLast: true)
+        case .repliesLost(let counts, let loss): try holdRequests(counts.map { .lostReply(after: $0, loss) })
         case .requestsStruck: try awaitStrikes()
         case .retriesEnded: awaitEndOfRetries(within: patience)
         case .requestsFreed: requestHold.end()
@@ -111,10 +113,9 @@ final class HolderAdapters: @unchecked Sendable {  // only the trial's thread us
         send(SIGCONT, to: ofShifts.lowerBound..<ofSpares.upperBound)
     }
 
-    private func holdRequests(_ leads: [RequestHold.Lead], ofLast: Bool = false) throws {
+    private func holdRequests(_ leads: [RequestHold.Lead]) throws {
         guard filterOfSpares != nil else { throw DeploymentError(CallFilter.obstacle ?? "'watch-connections' is off") }
-        var adapters = readySpares.value.map(Links.adapter(at:))
-        if ofLast { adapters.reverse() }
+        let adapters = readySpares.value.map(Links.adapter(at:))
         requestHold.begin(Dictionary(uniqueKeysWithValues: zip(adapters, leads)))
     }
 

@@ -1,4 +1,5 @@
 import CSeccomp
+import Deployments
 import Glibc
 import Measurement
 import Records
@@ -13,8 +14,8 @@ final class RequestHold: CallWatcher {
         case passes(Int)
         /// The same, but these sends break their connections. Files aren't touched meanwhile.
         case failures(Int)
-        /// The send after so many reaches its server, and its connection ends before the reply. No call waits.
-        case lostReply(after: Int)
+        /// The send after so many reaches its server, and no reply comes back. No call waits.
+        case lostReply(after: Int, ReplyLoss)
     }
 
     private enum Target { case connection, file, unknown }
@@ -23,7 +24,7 @@ final class RequestHold: CallWatcher {
         /// By each adapter's number in ``Links``. The calls of the others go through.
         var leads: [Int: Lead] = [:]
         var held: [HeldCall] = []
-        /// The adapters of which a call has failed or waits.
+        /// The adapters of which a call has failed, waits or gets no reply.
         var struck: Set<Int> = []
         var latestFailure: UInt64 = 0
         /// Copies of the sockets that get no reply. They keep the connections open for the requests.
@@ -34,7 +35,7 @@ final class RequestHold: CallWatcher {
 
     var watchedCalls: UInt32 { CSECCOMP_REQUESTS }
 
-    /// How many adapters have had a call fail or wait since the hold began.
+    /// How many adapters have had such a call since the hold began.
     var struckAdapters: Int { state.value.struck.count }
 
     var latestFailure: UInt64 { state.value.latestFailure }
@@ -70,10 +71,12 @@ final class RequestHold: CallWatcher {
                 guard target == .connection, Self.breakConnection(of: call) else { return }
                 state.leads[call.member] = .failures(count - 1)
                 state.latestFailure = MonotonicClock.now()
-            case .lostReply(let count):
+            case .lostReply(let count, let loss):
                 guard target == .connection else { return }
-                state.leads[call.member] = count > 0 ? .lostReply(after: count - 1) : nil
-                if count == 0, let socket = Self.deafenSocket(of: call) { state.deafSockets.append(socket) }
+                state.leads[call.member] = count > 0 ? .lostReply(after: count - 1, loss) : nil
+                guard count == 0, let socket = Self.deafenSocket(of: call, loss) else { return }
+                state.deafSockets.append(socket)
+                state.struck.insert(call.member)
                 return
             }
             state.struck.insert(call.member)
@@ -92,11 +95,11 @@ final class RequestHold: CallWatcher {
     }
 
     /// The send must succeed, since a library may rightly repeat a request that it couldn't send.
-    private static func deafenSocket(of call: HeldCall) -> Int32? {
+    private static func deafenSocket(of call: HeldCall, _ loss: ReplyLoss) -> Int32? {
         guard let socket = call.copySocket() else { return nil }
-        // Without the filter, a quick reply could still be read.
         cseccomp_deafen(socket, true)
-        shutdown(socket, Int32(SHUT_RD))
+        // This alone would let a quick reply be read.
+        if loss == .endOfConnection { shutdown(socket, Int32(SHUT_RD)) }
         return socket
     }
 

@@ -142,6 +142,7 @@ protocol ServerGroup: AnyObject, Sendable {
     var pinsClients: Bool { get }
     /// See `DeploymentAbilities.setHolders`.
     var setHolders: ((HolderState) throws -> Void)? { get }
+    var struckHolders: Int { get }
 
     func status(of member: Int, _ seat: Seat, _ call: Call<MemberStatus>)
     /// Asks a member something that changes nothing, and says whether it serves.
@@ -188,6 +189,7 @@ extension ServerGroup {
     var removesData: Bool { true }
     var pinsClients: Bool { false }
     var setHolders: ((HolderState) throws -> Void)? { nil }
+    var struckHolders: Int { 0 }
     var findings: [JudgedProperty] { [] }
     func join(_ control: Control) throws {}
     func check() throws {}

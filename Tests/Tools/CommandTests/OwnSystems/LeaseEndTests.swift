@@ -159,7 +159,7 @@ struct LeaseEndTests {
 
     @Test(
         "nor one that keeps a lock after the reply to its acquisition was lost", .enabled(if: Tier.isAll),
-        arguments: ["orphaning", "counting"])
+        arguments: ["orphaning", "counting", "impatient"])
     func lostReply(way: String) async throws {
         let flags = "--think 300ms --lease 1s --timeout 3s --fault '1s partition c0|rest for 1s'"
         let (record, text) = try await run(way: way, client: Self.renewing, nodes: 1, flags: flags)

@@ -8,8 +8,9 @@ If it is `forcing`, a release that has failed is followed by one that ignores th
 If it is `clinging`, a lock is renewed for ever after its release has failed.
 If it is `restoring`, a renewal that has failed takes the lock whoever holds it.
 If it is `cleaning`, an acquisition that has failed frees the lock whoever holds it.
-If it is `orphaning`, a release frees only a lock whose grant has arrived.
+If it is `orphaning`, an acquisition looks seven times first, and a release frees only a lock whose grant has arrived.
 If it is `counting`, an acquisition that has failed is repeated, and the lock then needs two releases.
+If it is `impatient`, the same holds for one that has timed out, and any other failure is cleaned up.
 If it is `quitting`, the process ends after a pause of two seconds.
 """
 
@@ -69,8 +70,15 @@ def ask_and_count(request):
     owner = request["owner"]
     if request["type"] == "release":
         return release_counted(request)
+    for _ in range(7 if os.environ["WAY"] == "orphaning" else 0):
+        if put(request, "mine").get("code") == 0:
+            return {"type": "error", "code": 0}
     refusal = put(request, heartbeat.name)
-    if refusal.get("code") == 0 and os.environ["WAY"] == "counting" and not put(request, "mine"):
+    is_repeated = refusal.get("code") == 0 and os.environ["WAY"] == "counting"
+    if os.environ["WAY"] == "impatient":
+        is_repeated = refusal.get("text") == "TimeoutError"
+        counts[owner] = 1
+    if is_repeated and not put(request, "mine"):
         counts[owner] = 2
         return {}
     if not refusal:
@@ -91,7 +99,7 @@ def insist(request):
 
 
 def ask(request):
-    if os.environ["WAY"] in ("orphaning", "counting"):
+    if os.environ["WAY"] in ("orphaning", "counting", "impatient"):
         return ask_and_count(request)
     if request["type"] == "release" and os.environ["WAY"] == "clinging":
         return release_or_cling(request)
@@ -129,15 +137,15 @@ def ask_by_clock(request):
 
 
 def put(request, lease, before=math.inf):
-    node = http.client.HTTPConnection(os.environ["ADDRESS"])
+    node = http.client.HTTPConnection(os.environ["ADDRESS"], timeout=2 if os.environ["WAY"] == "impatient" else None)
     try:
         node.connect()
         if time.monotonic() > before:
             return {"type": "error", "code": 22}
         node.request("PUT", "/locks/" + request["lock"], f"{request['owner']} {lease}".encode())
         return {} if node.getresponse().status == 200 else {"type": "error", "code": 22}
-    except (OSError, http.client.HTTPException):
-        return {"type": "error", "code": 0}
+    except (OSError, http.client.HTTPException) as error:
+        return {"type": "error", "code": 0, "text": type(error).__name__}
     finally:
         node.close()
 
