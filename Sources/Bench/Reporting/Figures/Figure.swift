@@ -144,7 +144,7 @@ struct Figure: Sendable {
 
     private func hasTooFewSamples(_ row: MetricRow) -> Bool {
         guard let quantile, case .tooFew = row.operation.interval(ofQuantile: quantile) else { return false }
-        return true
+        return !row.isDecidedByFault(atQuantile: quantile)
     }
 
     /// Whether a table of these rows has the figure's column.
@@ -160,8 +160,7 @@ struct Figure: Sendable {
         if let quantile, row.repetitions.count == 1 || reading.certainty == .tooFewSamples,
             var cell = PercentileText.cell(row.repetitions[0], quantile: quantile)
         {
-            let isShown = row.repetitions[0].isDecidedByFault(atQuantile: quantile)
-            cell.text = reading.certainty == .tooFewSamples && isShown ? reading.number : reading.text
+            cell.text = reading.text
             return cell
         }
         let range = "\(format(reading.low)) – \(format(reading.high))"

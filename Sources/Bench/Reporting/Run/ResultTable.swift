@@ -145,7 +145,7 @@ enum PercentileText {
 extension MetricRow {
     /// Whether a percentile lacks an interval although there are enough samples, since a fault has made them alike.
     ///
-    /// A longer window wouldn't help. So the value is shown, but ranks nothing.
+    /// A longer window wouldn't help. So the value is shown as a fact about this run.
     func isDecidedByFault(atQuantile quantile: Double) -> Bool {
         guard case .tooFew(let needed) = operation.interval(ofQuantile: quantile) else { return false }
         return !plan.faults.isEmpty && operation.completed >= UInt64(needed)

@@ -55,6 +55,12 @@ extension Question {
         return Distributions(title: TrialLatency.noun(of: plan), rows)
     }
 
+    /// Whether the answer is a percentile from which a closed loop hides a fault's outage in one of several rows.
+    private var hidesStall: Bool {
+        guard let quantile = figures[0].quantile, !plan.faults.isEmpty, contest.rows.count > 1 else { return false }
+        return contest.rows.contains { $0.repetitions.contains { $0.hidesStall(atQuantile: quantile) } }
+    }
+
     /// An unfair row, and the cost that differs most.
     private func remarks(on conclusion: Conclusion) -> [String] {
         // A badly balanced ring may move the fewest keys.
@@ -62,6 +68,9 @@ extension Question {
             return [Conclusion(contest: contest, labels: conclusion.labels, figure: .fullest).sentence].filter {
                 $0 != conclusion.sentence
             }
+        }
+        guard !hidesStall else {
+            return ["These can't be compared, because a waiting client sends nothing. --rate shows the outage."]
         }
         guard plan.faults.isEmpty, contest.hasSeveralSystems else { return [] }
         let isAsked = conclusion.figure.title == Figure.fairness.title
@@ -86,7 +95,7 @@ extension Question {
         let keepsOrder = !contest.hasSeveralSystems && plan.faults.isEmpty
         let ordered = keepsOrder ? contest.rows : contest.rows.sorted { order($0) < order($1) }
         let rows = sweep?.lines[0].rows ?? Array(ordered.prefix(Self.mostRows))
-        let largest = (rows + neighbours).compactMap(figures[0].value).max() ?? 0
+        let largest = hidesStall ? 0 : (rows + neighbours).compactMap(figures[0].value).max() ?? 0
         // A long promise has no room here. The sentence names it if the winner's is weaker.
         let made = Set(rows.compactMap { $0.records[0].promise })
         let promises =

@@ -36,6 +36,8 @@ struct MeasureTests {
         #expect(text() == "n/a")
         record.plan.faults = [try TimedFault(parsing: "1s kill 0")]
         #expect((text() == "n/a") == (count == 100))
+        let other = record.with { $0.plan.variant = "zab" }
+        #expect([record, other].glance.contains("p99") == (count > 100))
     }
 
     @Test("the bars add up to all operations, with outliers and those that weren't served", arguments: [4, 8, 12])
