@@ -166,10 +166,13 @@ struct ReadingTests {
     func unequalWork() {
         var product = Fixtures.raft
         product.subjectVersion = "3.4.23"
-        let said = [[Fixtures.raft, product], [product], [Fixtures.raft]].map { records in
+        var file = Fixtures.raft
+        file.plan.systemFile = "mine.yaml"
+        let groups = [[Fixtures.raft, product], [product], [Fixtures.raft], [file, product], [file, Fixtures.raft]]
+        let said = groups.map { records in
             Doubts.sentences(for: Self.results(records)).contains { $0.topic == "Unequal work" }
         }
-        #expect(said == [true, false, false])
+        #expect(said == [true, false, false, false, true])
     }
 
     @Test("a noisy host doesn't hide that operations failed")

@@ -69,8 +69,8 @@ package struct Plan: Sendable, Codable {
         if given.contains(.durability) { notes += trials.compactMap(Self.warningOfIdleDurability).uniqued() }
         if trials.contains(where: { Self.cannotPassDrill($0, in: catalogue) }) {
             notes.append(
-                "a fenced lock can't pass unless the drill is repeated; allow that with --repeat-drill CHECK, or that "
-                    + "key in a file, where CHECK is a command that succeeds only while all servers are healthy")
+                "a fenced lock can't pass unless the drill is repeated; allow that with --repeat-drill CHECK, "
+                    + "where CHECK is a command that succeeds only while all servers are healthy")
         }
         hasFurtherLosses = trials.contains { trial in
             guard trial.faults.count(where: \.cutsPower) >= trial.nodes else { return false }

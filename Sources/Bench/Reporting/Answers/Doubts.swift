@@ -35,8 +35,8 @@ enum Doubts {
     private static func unequal(_ records: [TrialRecord]) -> [Sentence] {
         let isMixed = Topic.sorting(records).contains { _, ranked in
             // A served system of our own gives its name in the place of a version.
-            ranked.contains { $0.subjectVersion?.contains(".") == true }
-                && ranked.contains { $0.subjectVersion == nil && $0.plan.subject.startsNodes }
+            ranked.contains { $0.subjectVersion?.contains(".") == true || $0.plan.isFromFile }
+                && ranked.contains { $0.subjectVersion == nil && $0.plan.subject.startsNodes && !$0.plan.isFromFile }
         }
         let text =
             "coordbench's own systems are bare algorithms, and a product has its own storage, client protocol and "
