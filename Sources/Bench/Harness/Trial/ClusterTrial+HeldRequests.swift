@@ -14,7 +14,8 @@ extension ClusterTrial {
     /// Returns what has stayed untested, and why; nil if nothing has.
     func holdRequests() -> String? {
         guard holdBusyHolders() else {
-            return "a request that arrives after its lease, because \(failureOfHolders ?? "no further adapter ran")"
+            let fate = plan.cutsClients ? "fails or loses its reply or arrives late" : "arrives after its lease"
+            return "a request that \(fate), because \(failureOfHolders ?? "no further adapter ran")"
         }
         holdRenewals()
         guard plan.cutsClients else { return nil }

@@ -27,7 +27,13 @@ extension ClusterTrial {
 
     /// Tests that the locks which their holders never released go to others.
     func testLeases() {
-        guard plan.abandonsLocks, load.status().abandonedLocks != nil else { return }
+        guard plan.abandonsLocks else { return }
+        guard load.status().abandonedLocks != nil else {
+            if plan.isFromFile, plan.family == .locks, plan.cutsClients {
+                untested = "that a lock is freed after a failed request, because the file has 'leases: false'"
+            }
+            return
+        }
         // They release the locks that are left.
         defer { setHolders(.resumed) }
         // Otherwise the row has no pass.

@@ -83,7 +83,9 @@ final class PausedHolders {
                 }
             }
         }
-        wait(at: now, until: now + plan.pace.timeout(.seconds(5)), for: { open == 0 }) { _ in
+        // A library that gets no reply may try again after a timeout of its own, which matters only within the lease.
+        let patience = max(plan.pace.timeout(.seconds(5)), count == nil ? 0 : lease)
+        wait(at: now, until: now + patience, for: { open == 0 }) { _ in
             isLate = true
             done()
         }

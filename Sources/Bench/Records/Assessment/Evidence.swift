@@ -65,7 +65,7 @@ struct Evidence {
         let time = DurationText.write(record.plan.patienceWithAbandonedLocks)
         guard tally.refusedUnreleased < tally.refused else {
             return "a release failed or a grant's reply was lost, and that lock was still held \(time) after its "
-                + "lease; the library may go on renewing it"
+                + "lease; the library's renewals or its session may keep it"
         }
         let cause =
             record.plan.hasBusyHolders || tally.refusedStruck > 0

@@ -63,6 +63,14 @@ struct LeaseEndTests {
         #expect(leases ? record.verdict.reason?.contains("leases: false") == true : record.verdict.isCorrect, "\(text)")
     }
 
+    @Test("their pass of a cut says that a failed request may leave them held", .enabled(if: Tier.isAll))
+    func cutWithoutLeases() async throws {
+        let (record, text) = try await run(
+            way: "sound", client: Self.renewing, leases: false, nodes: 1,
+            flags: "--think 300ms --fault '1s partition c0|rest for 500ms'")
+        #expect(record.untested?.contains("'leases: false'") == true, "\(text)")
+    }
+
     @Test("a library may renew its locks for as long as it runs", .enabled(if: Tier.isAll))
     func sessions() async throws {
         let (record, text) = try await run(way: "sound", client: Self.renewing)
@@ -161,7 +169,8 @@ struct LeaseEndTests {
         "nor one that keeps a lock after the reply to its acquisition was lost", .enabled(if: Tier.isAll),
         arguments: ["orphaning", "counting", "impatient"])
     func lostReply(way: String) async throws {
-        let flags = "--think 300ms --lease 1s --timeout 3s --fault '1s partition c0|rest for 1s'"
+        let lease = way == "impatient" ? "8s" : "1s"
+        let flags = "--think 300ms --lease \(lease) --timeout 3s --fault '1s partition c0|rest for 1s'"
         let (record, text) = try await run(way: way, client: Self.renewing, nodes: 1, flags: flags)
         #expect(record.verdict.reason?.contains(/reply was lost|never granted again/) == true, "\(text)")
     }

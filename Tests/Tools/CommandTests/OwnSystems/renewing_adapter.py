@@ -137,7 +137,7 @@ def ask_by_clock(request):
 
 
 def put(request, lease, before=math.inf):
-    node = http.client.HTTPConnection(os.environ["ADDRESS"], timeout=2 if os.environ["WAY"] == "impatient" else None)
+    node = http.client.HTTPConnection(os.environ["ADDRESS"], timeout=6 if os.environ["WAY"] == "impatient" else None)
     try:
         node.connect()
         if time.monotonic() > before:
