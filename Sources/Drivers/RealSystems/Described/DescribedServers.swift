@@ -26,6 +26,7 @@ final class DescribedServers: ServerGroup {
     let keyMask: Int64
     /// The HTTP requests, by the numbers of their verbs.
     let exchanges: [HTTPExchange?]
+    let breaks = Guarded(ConnectionBreaks())
     let evidence = ClientEvidence()
     /// Whether every key of the load exists from its start on, at every node.
     let keepsKeys: Bool
@@ -101,7 +102,10 @@ final class DescribedServers: ServerGroup {
     /// Whether the faults are over, and the final reads are about to begin or have begun.
     var hasRecalledClients: Bool { recallTime.load(ordering: .relaxed) != 0 }
 
+    func expect(_ fault: Fault) { breaks.update { $0.expect(fault) } }
+
     func note(_ fault: Fault) throws {
+        breaks.update { $0.note(fault, at: MonotonicClock.now()) }
         if case .client(let client, let own) = fault { try adapters.value?.apply(own, toClient: client) }
         if let node = fault.killedNode { rejoining.update { _ = $0.killed.insert(Int(node.rawValue)) } }
         if case .restart(let node) = fault { rejoining.update { _ = $0.killed.remove(Int(node.rawValue)) } }

@@ -177,6 +177,8 @@ protocol ServerGroup: AnyObject, Sendable {
 
     /// Is called at the start and at the end of each window.
     func noteWindowEdge()
+    /// Is called before a fault is applied.
+    func expect(_ fault: Fault)
     /// Is called when a fault has been applied.
     func note(_ fault: Fault) throws
     /// How a user can remove keys that the load had to leave.
@@ -200,6 +202,7 @@ extension ServerGroup {
     func startClientsEarly() {}
     func setSpread(_ isSpread: Bool) {}
     func noteWindowEdge() {}
+    func expect(_ fault: Fault) {}
     func note(_ fault: Fault) {}
     var removalAdvice: String? { "remove them by hand" }
     func leave() {}

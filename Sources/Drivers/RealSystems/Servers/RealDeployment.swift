@@ -280,6 +280,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
         if case .restart(let node) = fault, request.plan.hasCommands {
             (cluster.value as? ManagedCluster)?.acceptEnd(of: Int(node.rawValue))
         }
+        servers.expect(fault)
         try cluster.value?.apply(fault)
         try servers.note(fault)
     }
