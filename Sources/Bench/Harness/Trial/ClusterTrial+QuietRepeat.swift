@@ -44,7 +44,6 @@ extension ClusterTrial {
                 withBusyHolders += 1
             }
             seen = run(quiet, of: system, after: seen, environment)
-            if quiet.isUnderLoad { seen.excuseGapOfRepeat() }
             if !interruption.isRequested { sickness = check?.lastingFailure() }
             guard Assessment.record(of: seen).verdict.isCorrect else { break }
         }
@@ -75,7 +74,9 @@ extension ClusterTrial {
             if quiet.plan.isDrill { try trial.refuseAbsences(seenBy: users.probe) }
             if quiet.plan.hasBusyHolders { trial.setHolders(.sparesStarted) }
             if try trial.take(LoadTurn(whole: quiet.plan)) {
-                seen.add(quietRepeat: trial.finish(), disturbance: trial.quietUsers?.disturbance)
+                let repetition = trial.finish()
+                seen.add(quietRepeat: repetition, disturbance: trial.quietUsers?.disturbance)
+                if quiet.isUnderLoad { seen.add(doubtsAboutTransfers: repetition) }
                 seen.evidence = trial.keepEvidence(of: seen)
             }
         } catch {

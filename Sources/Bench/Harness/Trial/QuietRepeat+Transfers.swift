@@ -22,9 +22,17 @@ extension QuietRepeat {
 }
 
 extension Observations {
-    /// So many faults leave more transfers in doubt than a sound bank's balances can settle. That undoes no pass.
-    mutating func excuseGapOfRepeat() {
-        guard let gap = quietRepeat?.gap.take() else { return }
-        note(untested: "a series of faults, because \(gap)")
+    /// Takes over what the judge has left undecided in a bank's repeat.
+    ///
+    /// Money that can't be spent undoes the pass. Other doubts don't, since so many faults leave more transfers
+    /// without an answer than a sound bank's balances can settle.
+    mutating func add(doubtsAboutTransfers other: Observations) {
+        guard quietRepeat?.gap == nil, let verdicts = other.history?.verdicts else { return }
+        let doubts = verdicts.filter { !$0.verdict.isCorrect && !$0.verdict.isViolated }
+        if let refusals = doubts.first(where: { $0.property == "true-refusals" }) {
+            quietRepeat?.gap = refusals.verdict.reason
+        } else if let reason = doubts.first?.verdict.reason {
+            note(untested: "a series of faults, because \(reason)")
+        }
     }
 }

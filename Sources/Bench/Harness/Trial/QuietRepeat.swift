@@ -24,7 +24,7 @@ struct QuietRepeat {
     let span: Span
     /// How long no lock is held before the first fault. A server may clear the records of released locks away by then.
     var idleNanoseconds: UInt64 = 0
-    /// Whether the users never wait. It then only looks for a violation.
+    /// Whether the users never wait.
     var isUnderLoad = false
 
     init(of trial: PlannedTrial, _ span: Span) {

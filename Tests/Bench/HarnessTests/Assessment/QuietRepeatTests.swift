@@ -99,6 +99,20 @@ struct QuietRepeatTests {
         #expect(repeats.allSatisfy { $0.isUnderLoad && $0.plan.arrival == seen.measured.plan.arrival })
     }
 
+    @Test(
+        "money that is stuck in the repeat undoes a pass, and transfers in doubt only qualify it",
+        arguments: ["true-refusals", "atomic"])
+    func doubtOfBank(property: String) throws {
+        var seen = try fencedLock()
+        var other = seen
+        other.history?.verdicts = [JudgedProperty(property: property, verdict: .unknown(reason: "why"), basis: "")]
+        seen.quietRepeat = QuietObservation(gap: nil)
+        seen.add(doubtsAboutTransfers: other)
+        let record = Assessment.record(of: seen)
+        #expect(record.verdict.isCorrect == (property == "atomic"))
+        #expect(record.verdict.reason?.hasSuffix("why") ?? (record.untested == "a series of faults, because why"))
+    }
+
     @Test("only a user's fenced lock that would pass gets them")
     func need() throws {
         let sound = try fencedLock()

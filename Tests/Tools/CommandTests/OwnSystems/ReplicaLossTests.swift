@@ -56,7 +56,7 @@ struct ReplicaLossTests {
         #expect(way == "sound" ? verdict.isCorrect : isCaught, "\(run.result.testDescription)")
     }
 
-    @Test("a bank gets its crash several times", .enabled(if: Tier.isAll), arguments: ["worn", "sound"])
+    @Test("a bank gets its crash several times", .enabled(if: Tier.isAll), arguments: ["worn", "dying", "sound"])
     func repeatedCrash(way: String) async throws {
         let text = """
             service: bank
@@ -69,7 +69,8 @@ struct ReplicaLossTests {
             """
         let run = try await OwnSystem.run(text, Self.crash.replacing("kill 1", with: "kill 0"))
         let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
-        #expect(way == "sound" ? verdict.isCorrect : verdict.isViolated, "\(run.result.testDescription)")
+        #expect(verdict.isCorrect == (way == "sound"), "\(run.result.testDescription)")
+        #expect(verdict.isViolated == (way == "worn"), "\(run.result.testDescription)")
     }
 
     @Test(

@@ -20,6 +20,7 @@ $WAY says what a restarted node lacks of the rows that it had applied:
 - halved: nothing, but it writes a lock before the end of its lease.
 - crashing: nothing, but while there is a file `crash`, it writes a lock without its lease and answers 500.
 - worn: nothing at first. Its second restart takes 1 from an account.
+- dying: nothing at first. It fails to start a third time.
 - racy: nothing, but it takes an ended lease over 5 ms after it has checked that.
 - careless, checking, timing: nothing, but a release frees the lock of any holder.
 - shedding: nothing, but it refuses every 50th request with 503.
@@ -61,6 +62,8 @@ if way == "endless":
 starts = Path(os.environ["DATA"]) / "starts"
 with starts.open("a") as tally:
     tally.write(".")
+if way == "dying" and starts.stat().st_size >= 3:
+    raise SystemExit(1)
 if way == "worn" and starts.stat().st_size == 3:
     data["0"] -= 1
     log.write(json.dumps([time.time(), "0", data["0"]]) + "\n")
