@@ -8,6 +8,7 @@ struct ConnectionBreakTests {
     @Test(
         "only the requests that a kill or a cut may have met are excused",
         arguments: [
+            (["pause c0", "resume c0"], [false, false, false]),
             (["kill 0", "restart 0"], [true, false, false]), (["pause 0", "resume 0"], [false, false, false]),
             (["partition 0|rest", "heal"], [true, true, false]), (["partition 0|rest", "kill 0"], [true, true, true]),
         ])

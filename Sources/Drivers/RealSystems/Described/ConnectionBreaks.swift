@@ -7,25 +7,22 @@ struct ConnectionBreaks: Sendable {
     private static let marginNanoseconds = UInt64.milliseconds(50)
 
     private var isKilling = false
-    /// Whether a fault is in force under which a node may give up at any time, as when it streams from another.
-    private var isLasting = false
+    /// A node that streams from another may give up at any time during a cut.
+    private var isCut = false
     private var latestEnd: UInt64 = 0
 
     mutating func expect(_ fault: Fault) {
-        switch fault {
-        case .pause, .resume, .restart, .heal, .slowDisk: break
-        case _ where fault.killedNode != nil: isKilling = true
-        default: isLasting = true
-        }
+        if fault.killedNode != nil { isKilling = true }
+        if fault.isCut { isCut = true }
     }
 
     /// Is called when the fault has been applied.
     mutating func note(_ fault: Fault, at now: UInt64) {
-        guard isKilling || (isLasting && fault == .heal) else { return }
+        guard isKilling || (isCut && fault == .heal) else { return }
         latestEnd = now + Self.marginNanoseconds
         isKilling = false
-        if fault == .heal { isLasting = false }
+        if fault == .heal { isCut = false }
     }
 
-    func mayHaveMetRequest(since start: UInt64) -> Bool { isKilling || isLasting || start <= latestEnd }
+    func mayHaveMetRequest(since start: UInt64) -> Bool { isKilling || isCut || start <= latestEnd }
 }
