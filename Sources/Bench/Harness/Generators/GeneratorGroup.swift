@@ -73,8 +73,9 @@ package final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind 
         case .abandonLastLocks: for session in sessions(first: true) { session.abandonLastLocks() }
         case .testLeases: for session in sessions(first: true) { session.testLeases() }
         case .startIdleHolders: for session in sessions(first: true) { session.startIdleHolders() }
-        case .startLastingHolders(let count):
-            for session in sessions(first: true) { session.startLastingHolders(count: count) }
+        case .startLastingHolders: for session in sessions(first: true) { session.startLastingHolders() }
+        case .startPatientHolders(let count):
+            for session in sessions(first: true) { session.startPatientHolders(count: count) }
         case .releaseIdleHolders: for session in sessions(first: true) { session.releaseIdleHolders() }
         case .abandonIdleHolders: for session in sessions(first: true) { session.abandonIdleHolders() }
         case .awaitRenewals(let percent):

@@ -19,8 +19,8 @@ package enum LoadOrder: Sendable, Codable {
     case abandonLastLocks
     case testLeases
     case startIdleHolders
-    /// Nil stands for the usual number.
-    case startLastingHolders(count: Int?)
+    case startLastingHolders
+    case startPatientHolders(count: Int)
     case releaseIdleHolders
     case abandonIdleHolders
     case awaitRenewals(percent: UInt64)

@@ -30,7 +30,7 @@ extension ClusterTrial {
     /// - Returns: what has stayed untested, and why; nil if nothing has.
     func failReleases() -> String? {
         guard setHolders(.sparesStarted) else { return nil }
-        load.awaitTest(.startLastingHolders(count: nil), environment.interruption)
+        load.awaitTest(.startLastingHolders, environment.interruption)
         let counts = Array(repeating: Int.max, count: HolderShifts(plan).spares)
         let isArmed = setHolders(.requestsFailing(counts: counts))
         load.awaitTest(.abandonIdleHolders, environment.interruption)

@@ -11,32 +11,33 @@ extension ClusterTrial {
     ///
     /// - Returns: what has stayed untested, and why; nil if nothing has.
     func loseReplies() -> String? {
-        let losses = loseReplies(to: .endOfConnection) + loseReplies(to: .silence)
+        let gaps = [sweepSends(with: .endOfConnection), sweepSends(with: .silence)]
         setHolders(.sparesStarted)
-        return losses > 0 ? nil : "a grant whose reply is lost, because the library sent nothing after its failures"
+        return gaps.compactMap(\.self).first.map { "a grant whose reply is lost, because \($0)" }
     }
 
-    /// Returns how many were lost.
-    private func loseReplies(to loss: ReplyLoss) -> Int {
+    /// Returns why it hasn't reached each send; nil if it has.
+    private func sweepSends(with loss: ReplyLoss) -> String? {
         let spares = HolderShifts(plan).spares
-        var losses = 0
         for round in 0..<Self.roundsOfLostReplies {
-            // A spare that had no loss needed fewer sends.
-            guard losses == round * spares, prepareRound(before: .max) else { break }
-            let passes = Array(losses..<losses + spares)
+            guard prepareRound(before: .max) else { return failureOfHolders ?? "no further adapter ran" }
+            let passes = Array(round * spares..<(round + 1) * spares)
             // A spare may still ask for the lock that it has taken unawares, so it gets another send this time.
-            losses += loseReplies(after: loss == .silence ? passes.reversed() : passes, to: loss)
+            let losses = countLosses(after: loss == .silence ? passes.reversed() : passes, loss)
+            if round == 0, losses == 0 { return "the library sent nothing after its failures" }
+            // A spare that had no loss needed fewer sends.
+            if losses < spares { return nil }
         }
-        return losses
+        return "an acquisition takes over \(Self.roundsOfLostReplies * spares) sends"
     }
 
-    /// Each spare has a single user, so that its sends come in a known order.
-    private func loseReplies(after passes: [Int], to loss: ReplyLoss) -> Int {
+    /// Runs one round. Each spare has a single user, so that its sends come in a known order.
+    private func countLosses(after passes: [Int], _ loss: ReplyLoss) -> Int {
         // A library's first sends may only set its connections up.
-        load.awaitTest(.startLastingHolders(count: passes.count), environment.interruption)
+        load.awaitTest(.startPatientHolders(count: passes.count), environment.interruption)
         load.awaitTest(.abandonIdleHolders, environment.interruption)
         setHolders(.repliesLost(after: passes, loss))
-        load.awaitTest(.startLastingHolders(count: passes.count), environment.interruption)
+        load.awaitTest(.startPatientHolders(count: passes.count), environment.interruption)
         let losses = deployment.abilities.struckHolders?() ?? 0
         setHolders(.requestsFreed)
         load.awaitTest(.abandonIdleHolders, environment.interruption)

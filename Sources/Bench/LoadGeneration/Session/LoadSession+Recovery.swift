@@ -87,12 +87,20 @@ extension LoadSession {
     }
 
     /// Starts idle holders whose leases outlast a library's retries.
-    package func startLastingHolders(count: Int?) {
-        let lease = min(plan.workload.leaseNanoseconds, PlannedTrial.longestLeaseWait)
-        testPausedHolders { holders, _, done in
-            holders.startIdleHolders(count: count, lease: lease, at: MonotonicClock.now(), then: done)
+    package func startLastingHolders() {
+        testPausedHolders { [lastingLease] holders, _, done in
+            holders.startIdleHolders(lease: lastingLease, at: MonotonicClock.now(), then: done)
         }
     }
+
+    /// The same, but they wait a whole lease for their locks. A library may retry only after a timeout of its own.
+    package func startPatientHolders(count: Int) {
+        testPausedHolders { [lease = lastingLease] holders, _, done in
+            holders.startIdleHolders(count: count, lease: lease, patience: lease, at: MonotonicClock.now(), then: done)
+        }
+    }
+
+    private var lastingLease: UInt64 { min(plan.workload.leaseNanoseconds, PlannedTrial.longestLeaseWait) }
 
     /// Lets them release. Their locks then count among the ``AbandonedLocks``, since those releases are to fail.
     package func abandonIdleHolders() {

@@ -61,13 +61,16 @@ final class PausedHolders {
     }
 
     /// Starts holders that keep their locks until after the pause. Calls back when they have them.
-    func startIdleHolders(count: Int? = nil, lease: UInt64, at now: UInt64, then done: @escaping () -> Void) {
+    func startIdleHolders(
+        count: Int = PausedHolders.mostLocks, lease: UInt64, patience: UInt64 = 0, at now: UInt64,
+        then done: @escaping () -> Void
+    ) {
         self.lease = lease
         locks = []
         ungranted = [:]
-        var open = count ?? Self.mostLocks
+        var open = count
         var isLate = false
-        for client in 0..<open {
+        for client in 0..<count {
             let number = requests.newLock()
             ungranted[number] = client
             idleHolders += 1
@@ -83,9 +86,7 @@ final class PausedHolders {
                 }
             }
         }
-        // A library that gets no reply may try again after a timeout of its own, which matters only within the lease.
-        let patience = max(plan.pace.timeout(.seconds(5)), count == nil ? 0 : lease)
-        wait(at: now, until: now + patience, for: { open == 0 }) { _ in
+        wait(at: now, until: now + max(patience, plan.pace.timeout(.seconds(5))), for: { open == 0 }) { _ in
             isLate = true
             done()
         }
