@@ -7,8 +7,16 @@ extension TrialRecord {
     }
 
     /// The same with a comma and the reason.
-    package var untested: String? {
-        warnings.first { $0.hasPrefix(Self.untestedPrefix) }.map { String($0.dropFirst(Self.untestedPrefix.count)) }
+    package var untested: String? { allUntested.first }
+
+    private var allUntested: [String] {
+        warnings.filter { $0.hasPrefix(Self.untestedPrefix) }.map { String($0.dropFirst(Self.untestedPrefix.count)) }
+    }
+
+    /// All such properties in one phrase; nil if there is none.
+    fileprivate var untestedProperties: String? {
+        let properties = allUntested.map { String($0.prefix { $0 != "," }) }
+        return properties.isEmpty ? nil : properties.joined(separator: "; ")
     }
 }
 
@@ -27,9 +35,9 @@ extension [TrialRecord] {
     package var notesOnUntested: [String] {
         var notes: [String] = []
         for record in self {
-            guard let property = record.untestedProperty else { continue }
+            guard let property = record.untestedProperties else { continue }
             let own = filter { $0.plan.variant == record.plan.variant }
-            let share = "\(own.count { $0.untestedProperty == property }) of \(own.count) trials"
+            let share = "\(own.count { $0.untestedProperties == property }) of \(own.count) trials"
             let note = count == 1 ? property : "\(property), in \(share) of \(record.plan.variant)"
             if !notes.contains(note) { notes.append(note) }
         }

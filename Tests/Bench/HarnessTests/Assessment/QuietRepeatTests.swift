@@ -113,6 +113,14 @@ struct QuietRepeatTests {
         #expect(record.verdict.reason?.hasSuffix("why") ?? (record.untested == "a series of faults, because why"))
     }
 
+    @Test("a pass names everything that it leaves out")
+    func severalGaps() throws {
+        var seen = try fencedLock()
+        seen.note(untested: "no-overdraft, because of this")
+        seen.note(untested: "a series of faults, because of that")
+        #expect([Assessment.record(of: seen)].notesOnUntested == ["Not confirmed: no-overdraft; a series of faults."])
+    }
+
     @Test("only a user's fenced lock that would pass gets them")
     func need() throws {
         let sound = try fencedLock()
