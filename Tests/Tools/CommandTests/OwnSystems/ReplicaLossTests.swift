@@ -6,6 +6,18 @@ import Tier
 struct ReplicaLossTests {
     private static let crash = "--think 5ms --warm-up 0s --duration 3s --fault '1500ms kill 1 for 1s'"
 
+    private static func bank(way: String, nodes: Int) -> String {
+        """
+        service: bank
+        promise: atomic
+        options: {way: \(way)}
+        nodes: \(nodes)
+        start: \(OwnSystem.python("shared_log.py"))
+        client:
+          adapter: \(OwnSystem.python("bank_adapter.py"))
+        """
+    }
+
     private static func locks(way: String) -> String {
         """
         service: lock
@@ -41,15 +53,7 @@ struct ReplicaLossTests {
         "a bank keeps some accounts quiet for that", .enabled(if: Tier.isAll),
         arguments: ["all", "recent", "missed", "head", "gap", "sound"], ["", " --keys uniform --key-count 4"])
     func bank(way: String, flags: String) async throws {
-        let text = """
-            service: bank
-            promise: atomic
-            options: {way: \(way)}
-            nodes: 3
-            start: \(OwnSystem.python("shared_log.py"))
-            client:
-              adapter: \(OwnSystem.python("bank_adapter.py"))
-            """
+        let text = Self.bank(way: way, nodes: 3)
         let run = try await OwnSystem.run(text, Self.crash + flags)
         let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
         let isCaught = verdict.isViolated || verdict.reason?.contains("different balances") == true
@@ -58,15 +62,7 @@ struct ReplicaLossTests {
 
     @Test("a bank gets its crash several times", .enabled(if: Tier.isAll), arguments: ["worn", "dying", "sound"])
     func repeatedCrash(way: String) async throws {
-        let text = """
-            service: bank
-            promise: atomic
-            options: {way: \(way)}
-            nodes: 1
-            start: \(OwnSystem.python("shared_log.py"))
-            client:
-              adapter: \(OwnSystem.python("bank_adapter.py"))
-            """
+        let text = Self.bank(way: way, nodes: 1)
         let run = try await OwnSystem.run(text, Self.crash.replacing("kill 1", with: "kill 0"))
         let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
         #expect(verdict.isCorrect == (way == "sound"), "\(run.result.testDescription)")
