@@ -20,7 +20,8 @@ struct ReplicaRecoveryTests {
         "--think 50ms --timeout 500ms --fault '2s run: kill -STOP $(cat pid?); sleep 2; kill -CONT $(cat pid?)'"
     private static let twoCrashes =
         "--think 50ms --duration 7s --fault '2s kill 0 for 2s' --fault '5s kill 1 for 500ms'"
-    private static let cut = "--think 50ms --fault '1s partition 2|rest' --fault '3s heal'"
+    /// The cut may wait 3 s for its stakes, and then heals that much later.
+    private static let cut = "--think 50ms --duration 7s --fault '1s partition 2|rest' --fault '3s heal'"
     private static let replicaCrash = "--rate 200 --duration 2s --fault '500ms kill 1' --fault '1s restart 1'"
     private static let slowCrash = "--rate 10 --fault '1s kill 0' --fault '2s restart 0'"
     /// Amid several crashes, the sign of a loss depends on when the reads fall. `ConvergenceTests` tests each sign.
