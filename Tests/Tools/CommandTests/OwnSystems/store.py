@@ -89,7 +89,9 @@ def serve_lock(kind, name, request):
     owner, end = locks.get(name, (None, 0))
     if kind == "release":
         return {} if owner == request["owner"] and locks.pop(name) else error(22)
-    if is_stuck(name) or (time.monotonic() < end and not lies("double-grant", name)):
+    # The users that stake or abandon locks have higher numbers, and may ask first.
+    may_be_stuck = first_names or re.search(r"u\d-\d+$", request["owner"])
+    if (may_be_stuck and is_stuck(name)) or (time.monotonic() < end and not lies("double-grant", name)):
         return error(22)
     locks[name] = (request["owner"], time.monotonic() + int(request["lease_ms"]) / 1000)
     counts["tokens"] += 1
