@@ -179,9 +179,10 @@ final class PowerSupply: CallWatcher {
     /// The role of a loss of all members that could bring a verdict nearer; nil if none can.
     var nextLoss: LossRole? {
         let state = state.value
-        // No pass is possible then. But if the chosen writes all had syncs, a loss under the load may show a lost one.
+        // No pass is possible then. But if the chosen writes all had syncs, other losses may show a lost one.
         let mayProve = state.unsyncedWrites > 0 && state.evidence.unsyncedKind == nil && !state.hasSynchronousFiles
         if mayProve, state.plainLosses == 0 { return .plain }
+        if mayProve, state.evidence.needsLoss { return .further }
         guard obstacle == nil else { return nil }
         if state.evidence.needsLoss { return .further }
         return state.evidence.gap == nil ? closingLoss : nil
