@@ -14,10 +14,14 @@ package enum LossRole {
     case aimed
     /// One of two in a row. The second comes in the recovery from the first.
     case double
+    /// One before which a write waits long for its sync. A server may give up waiting, and answer.
+    case stalled
     /// The last of those. It has no stakes and no chosen writes, since those can hide a defect too.
     case plain
 
-    package var followsWindow: Bool { self == .further || comesUnderLoad }
+    package var followsWindow: Bool { self == .further || self == .stalled || comesUnderLoad }
+    /// Whether a lock must be held across it.
+    package var needsStake: Bool { self != .stalled && !comesUnderLoad }
     package var comesUnderLoad: Bool { self == .aimed || self == .double || self == .plain }
 }
 

@@ -109,7 +109,7 @@ extension ClusterTrial {
             // A server may rebuild its fencing counter from the locks that are held, so none is.
             target.stake = { [self] _ in if plan.family == .locks { _ = load.holdUsers() } }
         }
-        if role.comesUnderLoad { seen.unstakedLosses.insert(seen.furtherLosses.count) }
+        if !role.needsStake { seen.unstakedLosses.insert(seen.furtherLosses.count) }
         let schedule = target.run(schedule(of: losses.plan(for: role), from: start))
         load.releaseUsers()
         load.endTurn()

@@ -15,7 +15,7 @@ package struct Observations: Sendable {
     package var faults: [FaultRecord] = []
     /// For each loss of power after the window, its faults.
     package var furtherLosses: [[FaultRecord]] = []
-    /// The positions of those that came under the load, and needed no stake.
+    /// The positions of those that needed no stake.
     package var unstakedLosses: Set<Int> = []
     package var quietRepeat: QuietObservation?
     package var leaders: [LeaderSighting] = []

@@ -8,6 +8,8 @@ import Records
 
 // The first part of a loss of power, in which each sync advances its member's image and then passes.
 extension ManagedCluster {
+    private static let longestStall = UInt64.seconds(5)
+
     /// - Returns: the members' files, and whether they should die at once.
     func takeImagesAndPassSyncs(of struck: [Int], _ power: PowerSupply, _ stakes: PowerStakes) throws
         -> (files: [WritableFiles], isAtOnce: Bool)
@@ -16,6 +18,7 @@ extension ManagedCluster {
             if stakes.role == .sampled { $0.isSampled = true }
             if stakes.role.followsWindow { $0.evidence.isRepeated = true }
             if stakes.role == .plain { $0.plainLosses += 1 }
+            if stakes.role == .stalled { $0.hasStalledLoss = true }
         }
         let elapsed = MonotonicClock.now() - power.state.value.loadStart
         if stakes.role.followsWindow { power.gate.update { $0.moments.endWindow(after: elapsed) } }
@@ -23,6 +26,7 @@ extension ManagedCluster {
         }
         defer { power.gate.update { $0.isDisturbed = !isBlackout } }
         if stakes.role.comesUnderLoad { return (try takeImagesAtGate(of: struck, power, as: stakes.role), true) }
+        if stakes.role == .stalled { return (try takeImagesAndStallWrite(of: struck, power, stakes.load), true) }
         guard isBlackout, let load = stakes.load, var writes = load.holdUsers() else {
             let files = try takeImages(of: struck, power)
             try passSyncsOfLoad(of: struck, power)
@@ -52,6 +56,17 @@ extension ManagedCluster {
             witnessWrites(of: load, power, slowestAnswer: follower.answerTimes.max() ?? 0)
         }
         return (files, isAtOnce)
+    }
+
+    /// Lets one write wait for its sync until its client gives up.
+    private func takeImagesAndStallWrite(of struck: [Int], _ power: PowerSupply, _ load: (any BlackoutLoad)?) throws
+        -> [WritableFiles]
+    {
+        guard let load, load.holdUsers() != nil else { return try takeImages(of: struck, power) }
+        let files = try takeImages(of: struck, power)
+        _ = load.write(.leading)
+        wait(min(power.timeoutNanoseconds, Self.longestStall)) { load.writeProgress?.awaitsFirstAnswer != true }
+        return files
     }
 
     func wait(_ nanoseconds: UInt64, until isDone: () -> Bool = { false }) {

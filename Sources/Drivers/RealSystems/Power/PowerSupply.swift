@@ -41,6 +41,7 @@ final class PowerSupply: CallWatcher {
         /// Whether other trials make up for the moments that this one leaves out.
         var isSampled = false
         var plainLosses = 0
+        var hasStalledLoss = false
         /// Whether the latest loss was the first of two in a row.
         var awaitsSecondLoss = false
         var laggards = Laggards()
@@ -205,6 +206,7 @@ final class PowerSupply: CallWatcher {
         if moments.isDue { return .aimed }
         if moments.isRecoveryDue { return .double }
         if state.tears.isDue { return .aimed }
+        if !state.hasStalledLoss { return .stalled }
         return state.plainLosses == 0 ? .plain : nil
     }
 

@@ -114,6 +114,19 @@ struct PowerLossTests {
     }
 
     @Test(
+        "a server must not answer when it has waited too long for a sync",
+        arguments: Tier.sample(1, of: ["store", "lock"]))
+    func slowSync(service: String) async throws {
+        let way = "impatient"
+        let run = try await OwnSystem.run(
+            service == "lock"
+                ? lockServer(way, program: "batches.py") : OwnSystem.smallStore("batches.py", way: way, nodes: 1),
+            "--clients 2 --think 50ms --warm-up 0s --timeout 20s --fault 'served+200ms power-off all for 10ms' "
+                + (service == "lock" ? "--lease 20s" : "--key-count 4"))
+        #expect(run.result.status == 4, "\(run.result.testDescription)")
+    }
+
+    @Test(
         "a write with two syncs gets a loss between them, and further ones follow after the window",
         arguments: Tier.sample(1, of: [("twice", Int32(0)), ("erasing", 4)]))
     func halfDone(way: String, status: Int32) async throws {

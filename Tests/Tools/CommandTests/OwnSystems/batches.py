@@ -8,6 +8,7 @@
 - riding: a write to an old key is confirmed with the batch that is under way.
 - twice: each write takes two commits, which no other write shares.
 - erasing: the same, but the first commit erases the old value.
+- impatient: a write is confirmed when it has waited 2 s for its commit.
 - split: it has two logs, and syncs only one for a batch.
 """
 
@@ -58,7 +59,7 @@ def commit_one(key, value):
     waiting.put((key, value, done))
     if "riding" in ways and key in data:
         done = next(iter(list(under_way.values())), done)
-    done.wait()
+    done.wait(2 if "impatient" in ways else None)
 
 
 def put(key, value):
