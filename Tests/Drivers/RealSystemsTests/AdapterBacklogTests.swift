@@ -8,7 +8,7 @@ struct AdapterBacklogTests {
     private static let writes = AdapterBacklog.Lane(adapter: 0, isRead: false)
 
     private static var stalled: AdapterBacklog {
-        var backlog = AdapterBacklog()
+        var backlog = AdapterBacklog { 16 }
         for _ in 0..<16 { backlog.noteTimeout(in: writes, at: 0) }
         _ = backlog.admits(to: writes, at: 0)
         return backlog
@@ -24,9 +24,33 @@ struct AdapterBacklogTests {
         #expect(isOtherServed)
     }
 
+    @Test("a server that keeps a connection for each request gets few more", arguments: [0, 100])
+    func crowdedServer(successesPerStall: Int) {
+        let connections = Guarded(16)
+        var backlog = AdapterBacklog { connections.value }
+        var timeouts = Array(repeating: UInt64(0), count: 16)
+        var successes = 0
+        for time in UInt64(0)..<60_000 {
+            while timeouts.first == time {
+                timeouts.removeFirst()
+                backlog.noteTimeout(in: Self.writes, at: .milliseconds(time))
+            }
+            guard timeouts.count < 16, backlog.admits(to: Self.writes, at: .milliseconds(time)) else { continue }
+            if successes < successesPerStall {
+                successes += 1
+                backlog.noteAnswer(in: Self.writes, isLate: false, isSuccess: true)
+            } else {
+                successes = 0
+                connections.update { $0 += 1 }
+                timeouts.append(time + 1_000)
+            }
+        }
+        #expect(connections.value - 16 <= (successesPerStall == 0 ? 12 : 24) && backlog.wasCrowded)
+    }
+
     @Test("a further adapter that was stopped causes no warning, and its successor begins afresh")
     func furtherAdapter() {
-        var backlog = AdapterBacklog()
+        var backlog = AdapterBacklog { 16 }
         var lane = AdapterBacklog.Lane(adapter: 3, isRead: false, starts: 1)
         for _ in 0..<16 { backlog.noteTimeout(in: lane, at: 0) }
         #expect((1...3).filter { backlog.admits(to: lane, at: $0) } == [1])

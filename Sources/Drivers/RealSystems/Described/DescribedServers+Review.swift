@@ -45,10 +45,11 @@ extension DescribedServers {
             ] : []
         seen.notes += rejoining.value.comparison.notes
         if let note = noteOnSlowLeader(in: trial) { seen.notes.append(note) }
-        if adapters.value?.backlog?.value.hasWithheld == true {
+        if let backlog = adapters.value?.backlog?.value, backlog.hasWithheld {
+            let error = backlog.wasCrowded ? "up to twice as long as it was" : "an eighth too long"
             seen.notes.append(
-                "requests outlasted their timeout in the adapter, so few new ones were sent; an outage may read an "
-                    + "eighth too long. Give the library a timeout of its own")
+                "requests outlasted their timeout in the adapter, so few new ones were sent; an outage may read "
+                    + "\(error). Give the library a timeout of its own")
         }
         addCost(of: trial, to: &seen)
         if system.file.service == .lists, lent == nil {

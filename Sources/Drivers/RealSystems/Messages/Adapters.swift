@@ -37,7 +37,8 @@ final class Adapters: @unchecked Sendable {  // only the trial's thread uses the
     ) throws {
         let logs = hosts?.folder ?? request.folder
         try AtomicFile.makeFolder(logs)
-        backlog = request.plan.connect.isEmpty ? nil : Guarded(AdapterBacklog())
+        backlog =
+            request.plan.connect.isEmpty ? nil : Guarded(AdapterBacklog(countConnections: AdapterConnections.count))
         nodes = environments.count
         required = 0..<nodes + clients
         let count = required.count + (shifts?.allAdapters ?? 0)
