@@ -88,6 +88,7 @@ import UserText
         let results = LoadedResults(path: "example", run: Fixtures.run, records: [record], problems: [])
         let terminal = Report.summary(of: results, in: TextStyle(width: 250))
         #expect(terminal.contains("≥ 3.00 s") && terminal.contains("(40 % served)"), "\(terminal)")
+        #expect(terminal.contains("≥: a lower bound"), "\(terminal)")
         let report = try Report.render(results, format: .markdown)
         #expect(report.contains("| ≥ 3.00 s |"), "\(report)")
         let rows = CSVReport.text(of: [record]).split(separator: "\r\n").map { $0.split(separator: ",") }

@@ -113,6 +113,7 @@ struct ResultTable {
 /// A latency percentile in words.
 enum PercentileText {
     static let hiddenStall = "≥: a closed loop hides a stall from its percentiles; --rate shows it"
+    static let unserved = "≥: a lower bound, because some operations weren't served within the window"
 
     /// Formats a percentile with its interval, or returns nil if there are no samples.
     ///
@@ -124,7 +125,7 @@ enum PercentileText {
         if row.hidesStall(atQuantile: quantile) {
             return Table.Cell(text: "≥ \(point)", detail: "hides a stall", footnote: hiddenStall)
         }
-        if row.isCutShort(atQuantile: quantile) { return Table.Cell(text: "≥ \(point)") }
+        if row.isCutShort(atQuantile: quantile) { return Table.Cell(text: "≥ \(point)", footnote: unserved) }
         switch row.operation.interval(ofQuantile: quantile) {
         case .interval(let interval):
             let upper = interval.upper.isFinite ? "– \(HumanUnits.duration(interval.upper))" : "or more"
@@ -136,7 +137,7 @@ enum PercentileText {
                 text: "n/a", detail: "needs \(HumanUnits.count(needed)) independent samples",
                 footnote: "n/a: too few independent samples; use "
                     + (row.plan.requests == nil ? "a longer --duration" : "more --requests"))
-        case .unbounded: return Table.Cell(text: "≥ \(point)")
+        case .unbounded: return Table.Cell(text: "≥ \(point)", footnote: unserved)
         case .dependenceUnknown: return Table.Cell(text: point, detail: "no interval")
         }
     }
