@@ -27,13 +27,8 @@ extension ClusterTrial {
 
     /// Tests that the locks which their holders never released go to others.
     func testLeases() {
-        guard plan.abandonsLocks else { return }
-        guard load.status().abandonedLocks != nil else {
-            if plan.isFromFile, plan.family == .locks, plan.cutsClients {
-                untested = "that a lock is freed after a failed request, because the file has 'leases: false'"
-            }
-            return
-        }
+        guard plan.abandonsLocks, let hasLeases = load.status().abandonedLocks?.hasLeases else { return }
+        guard hasLeases || killsBusyHolders else { return }
         // They release the locks that are left.
         defer { setHolders(.resumed) }
         // Otherwise the row has no pass.
@@ -43,14 +38,14 @@ extension ClusterTrial {
             return
         }
         if plan.hasHoldersAtCommands { dismissDrillHolders() }
-        if killsBusyHolders { killBusyHolders() }
+        if killsBusyHolders, hasLeases { killBusyHolders() }
         let gapsOfConnections = killsBusyHolders && plan.cutsClients ? [failReleases(), loseReplies()] : []
         load.awaitTest(.abandonLastLocks, environment.interruption)
         if plan.hasBusyHolders { setHolders(.sparesKilled) }
         if !setHolders(.allStopped) || plan.hasBusyHolders { seen.load?.failureOfHolders = failureOfHolders }
         load.awaitTest(.testLeases, environment.interruption)
         guard let tally = load.status().abandonedLocks else { return }
-        let gap = tally.hasHeldLock || plan.hasBusyHolders ? nil : testFurther(after: tally)
+        let gap = tally.hasHeldLock || plan.hasBusyHolders || !hasLeases ? nil : testFurther(after: tally)
         guard !environment.interruption.isRequested else { return }
         seen.load?.abandonedLocks = tally
         untested = gap ?? gapsOfConnections.compactMap(\.self).first

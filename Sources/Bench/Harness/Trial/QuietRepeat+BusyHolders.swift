@@ -16,7 +16,9 @@ extension QuietRepeat {
 
     static func ofLeases(after seen: Observations, isSearch: Bool) -> [QuietRepeat] {
         let trial = seen.measured.plan
-        guard seen.load?.abandonedLocks != nil, !isSearch || trial.seed % 4 == 2, !trial.hasHoldersAtCommands else {
+        guard seen.load?.abandonedLocks?.hasLeases == true, !isSearch || trial.seed % 4 == 2,
+            !trial.hasHoldersAtCommands
+        else {
             return []
         }
         guard trial.faults.contains(where: { $0.threatensState && !cutsOnlyClients($0, in: trial) }) else { return [] }

@@ -56,6 +56,8 @@ final class AbandonedLocks {
     private let requests: StakedLock.Requests
     private let requestsWithLease: (UInt64) -> StakedLock.Requests
     private let rivals: [Int]
+    /// Without leases no lock is left on purpose. There are only those whose requests have failed.
+    private let hasLeases: Bool
     private let lease: UInt64
     private let briefLease: UInt64
     /// The shortest lease that the servers have granted.
@@ -84,9 +86,13 @@ final class AbandonedLocks {
     /// - Parameters:
     ///   - rivals: a client for each node that must end the leases.
     ///   - requestsWithLease: gives the requests for locks with a lease.
-    init(_ plan: PlannedTrial, rivals: [Int], requestsWithLease: @escaping (UInt64) -> StakedLock.Requests) {
+    init(
+        _ plan: PlannedTrial, rivals: [Int], hasLeases: Bool = true,
+        requestsWithLease: @escaping (UInt64) -> StakedLock.Requests
+    ) {
         self.plan = plan
         self.rivals = rivals
+        self.hasLeases = hasLeases
         self.requestsWithLease = requestsWithLease
         requests = requestsWithLease(plan.workload.leaseNanoseconds)
         lease = plan.leaseOfAbandonedLocks
@@ -97,6 +103,7 @@ final class AbandonedLocks {
     var tally: AbandonedLockTally {
         let refused = locks.filter { $0.isRefused && !$0.isFreed }
         var tally = AbandonedLockTally.empty
+        tally.hasLeases = hasLeases
         tally.early = locks.count { $0.kind == .early }
         tally.late = locks.count { $0.kind < .early }
         tally.halfDone = locks.count { $0.kind == .halfDone }
@@ -243,6 +250,7 @@ final class AbandonedLocks {
     }
 
     private func abandon(for rival: Int, on terms: Terms, throughNextNode: Bool = false) {
+        guard hasLeases else { return }
         takings += 1
         holders += 1
         take(for: rival, as: Self.firstHolder + holders - 1, by: rival + (throughNextNode ? 1 : 0), terms)

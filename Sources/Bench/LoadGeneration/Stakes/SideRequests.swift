@@ -100,15 +100,17 @@ final class SideRequests<ProvidedService: Service> {
         return LockProbe(lockRequests(from: source))
     }
 
-    /// Nil unless the service has locks that end with their leases.
+    /// Nil unless the service has locks that end with their leases, or a cut may make a user's library lose one.
     @inline(never) @_semantics("optimize.sil.specialize.generic.never")
     func makeAbandonedLocks(promise: any ServicePromise) -> AbandonedLocks? {
-        guard let source = ProvidedService.Source.self as? any LockStakingSource.Type,
-            source.endsWithLease(promise)
-        else { return nil }
+        guard let source = ProvidedService.Source.self as? any LockStakingSource.Type else { return nil }
         let plan = session.plan
+        let hasLeases = source.endsWithLease(promise)
+        guard hasLeases || (plan.isFromFile && plan.cutsClients) else { return nil }
         let rivals = plan.isFromFile ? Array(0..<min(plan.nodes, session.share.clients.count)) : [0]
-        return AbandonedLocks(plan, rivals: rivals) { [self] in lockRequests(from: source, lease: $0) }
+        return AbandonedLocks(plan, rivals: rivals, hasLeases: hasLeases) { [self] in
+            lockRequests(from: source, lease: $0)
+        }
     }
 
     private func lockRequests(from source: any LockStakingSource.Type, lease: UInt64? = nil) -> StakedLock.Requests {

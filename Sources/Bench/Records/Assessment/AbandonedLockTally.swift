@@ -2,6 +2,8 @@ import ProtocolKit
 
 /// What became of the locks that their holders never released.
 package struct AbandonedLockTally: Sendable, Codable, Equatable {
+    /// False if they end only with a release. Only the ``unreleased`` ones are tested then.
+    package var hasLeases = true
     /// How many were granted during the load, and after it.
     package var early = 0
     package var late = 0

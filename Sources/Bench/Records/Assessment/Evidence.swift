@@ -64,6 +64,10 @@ struct Evidence {
         guard tally.refused > 0 else { return "not even free locks were granted when the end of leases was tested" }
         let time = DurationText.write(record.plan.patienceWithAbandonedLocks)
         guard tally.refusedUnreleased < tally.refused else {
+            guard tally.hasLeases else {
+                return "a release failed or a grant's reply was lost, and that lock was still held \(time) later, "
+                    + "although its release was sent again"
+            }
             return "a release failed or a grant's reply was lost, and that lock was still held \(time) after its "
                 + "lease; the library's renewals or its session may keep it"
         }
@@ -83,7 +87,7 @@ struct Evidence {
     }
 
     private func untestedLeases(_ load: LoadObservation) -> String? {
-        guard let tally = load.abandonedLocks else { return nil }
+        guard let tally = load.abandonedLocks, tally.hasLeases else { return nil }
         let early = record.plan.hasBusyHolders ? tally.halfDone : tally.early
         guard early > 0 else { return "no lock was granted before the faults to test that its lease ends" }
         guard !record.plan.hasBusyHolders else { return nil }

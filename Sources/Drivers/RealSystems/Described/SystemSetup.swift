@@ -30,7 +30,7 @@ struct SystemSetup: Sendable {
 
     /// The further adapters that hold only abandoned locks; nil if there are none.
     func shiftsOfHolders(in plan: PlannedTrial) -> HolderShifts? {
-        hasAdapters && file.hasLeases && plan.abandonsLocks ? HolderShifts(plan) : nil
+        hasAdapters && (file.hasLeases || plan.cutsClients) && plan.abandonsLocks ? HolderShifts(plan) : nil
     }
 
     var isMaelstrom: Bool { if case .maelstrom = file.client { true } else { false } }

@@ -63,12 +63,13 @@ struct LeaseEndTests {
         #expect(leases ? record.verdict.reason?.contains("leases: false") == true : record.verdict.isCorrect, "\(text)")
     }
 
-    @Test("their pass of a cut says that a failed request may leave them held", .enabled(if: Tier.isAll))
-    func cutWithoutLeases() async throws {
+    @Test("a lost reply must not leave them held", .enabled(if: Tier.isAll), arguments: ["sound", "orphaning"])
+    func cutWithoutLeases(way: String) async throws {
         let (record, text) = try await run(
-            way: "sound", client: Self.renewing, leases: false, nodes: 1,
-            flags: "--think 300ms --fault '1s partition c0|rest for 500ms'")
-        #expect(record.untested?.contains("'leases: false'") == true, "\(text)")
+            way: way, client: Self.renewing, leases: false, nodes: 1,
+            flags: "--think 300ms --lease 3s --timeout 3s --fault '1s partition c0|rest for 500ms'")
+        let isStuck = record.verdict.reason?.contains(/reply was lost|never granted again/) == true
+        #expect(way == "sound" ? record.verdict.isCorrect && record.untested == nil : isStuck, "\(text)")
     }
 
     @Test("a library may renew its locks for as long as it runs", .enabled(if: Tier.isAll))

@@ -105,7 +105,8 @@ struct LibraryTests {
         let run = try await OwnSystem.run(
             file("lock", "exclusive", way: way).replacing("--save", with: "--unixsocket socket --save")
                 + "leases: false\n",
-            "--clients 2 --think 20ms --duration 1s --warm-up 0s --timeout 5s --fault '100ms partition c0|rest'")
+            "--clients 2 --think 20ms --lease 500ms --duration 1s --warm-up 0s --timeout 5s --fault '100ms partition c0|rest'"
+        )
         let failure = run.records.first?.faults.first?.failure
         #expect(failure?.contains("$ADDRESSES") == true, "\(run.result.testDescription)")
     }
