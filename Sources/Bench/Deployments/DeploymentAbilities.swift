@@ -42,6 +42,8 @@ public struct DeploymentAbilities {
     package var withholdSyncs: ((_ members: [NodeID], PowerStakes) throws -> Void)?
     /// The role of a loss of power of all members that could test what the earlier ones have left open; nil if none can.
     package var nextLoss: (() -> LossRole?)?
+    /// Is called just before a user's command starts.
+    package var expectCommand: (() -> Void)?
     /// The words that run a command where it reaches the members, if they have a network of their own.
     package var clientHost: ((_ command: String) -> [String])?
 

@@ -22,6 +22,19 @@ struct ConnectionBreakTests {
         #expect([1, 3, 5].map { breaks.mayHaveMetRequest(since: .seconds($0)) } == expected)
     }
 
+    @Test("a command explains one break at each node, and none before it")
+    func command() {
+        var breaks = ConnectionBreaks()
+        func explains(node: Int, since start: UInt64, at end: UInt64) -> Bool {
+            breaks.explainsEnd(at: node, ofRequestSince: .milliseconds(start), at: .milliseconds(end))
+        }
+        #expect(!explains(node: 0, since: 100, at: 101))
+        breaks.expectCommand()
+        #expect(explains(node: 0, since: 1_000, at: 1_001) && explains(node: 0, since: 999, at: 1_002))
+        #expect(explains(node: 1, since: 2_000, at: 2_001))
+        #expect(!explains(node: 0, since: 2_000, at: 2_001))
+    }
+
     @Test("a client may notice a kill before it is complete")
     func killUnderWay() throws {
         var breaks = ConnectionBreaks()

@@ -104,6 +104,7 @@ struct DeployedTarget: FaultTarget {
 
     func start(_ command: TimedFault) throws {
         commandWatch?.noteNextFault(isCommand: true)
+        deployment.abilities.expectCommand?()
         try drill.start(command.command ?? "")
         commandWatch?.noteCommand(startedAt: now)
         strike(command.text, nil)

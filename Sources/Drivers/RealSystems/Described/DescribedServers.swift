@@ -102,6 +102,8 @@ final class DescribedServers: ServerGroup {
     /// Whether the faults are over, and the final reads are about to begin or have begun.
     var hasRecalledClients: Bool { recallTime.load(ordering: .relaxed) != 0 }
 
+    func expectCommand() { breaks.update { $0.expectCommand() } }
+
     func expect(_ fault: Fault) { breaks.update { $0.expect(fault) } }
 
     func note(_ fault: Fault) throws {

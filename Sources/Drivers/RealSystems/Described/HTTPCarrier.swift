@@ -104,9 +104,11 @@ final class HTTPCarrier: Carrier {
             {
                 let text = "the connection ended before a whole value"
                 // Only a fault explains that. The server may have read half of a value.
-                let isExplained =
-                    carrier.servers.request.plan.hasCommands
-                    || carrier.servers.breaks.value.mayHaveMetRequest(since: work.started)
+                var isExplained = false
+                carrier.servers.breaks.update {
+                    isExplained = $0.explainsEnd(
+                        at: connection.server, ofRequestSince: work.started, at: MonotonicClock.now())
+                }
                 return connection.refuse(work, isExplained ? .unknown(.disconnected, text) : .malformed(text))
             }
             (work.connection, work.giveBack) = (nil, nil)

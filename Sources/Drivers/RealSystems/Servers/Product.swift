@@ -179,6 +179,8 @@ protocol ServerGroup: AnyObject, Sendable {
     func noteWindowEdge()
     /// Is called before a fault is applied.
     func expect(_ fault: Fault)
+    /// Is called before a user's command starts.
+    func expectCommand()
     /// Is called when a fault has been applied.
     func note(_ fault: Fault) throws
     /// How a user can remove keys that the load had to leave.
@@ -203,6 +205,7 @@ extension ServerGroup {
     func setSpread(_ isSpread: Bool) {}
     func noteWindowEdge() {}
     func expect(_ fault: Fault) {}
+    func expectCommand() {}
     func note(_ fault: Fault) {}
     var removalAdvice: String? { "remove them by hand" }
     func leave() {}

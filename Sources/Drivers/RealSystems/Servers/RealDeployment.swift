@@ -180,6 +180,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
             invitation: invitation, shared: self as? any SharedDeployment)
         abilities.pinsClients = servers.pinsClients
         abilities.setHolders = servers.setHolders
+        abilities.expectCommand = servers.expectCommand
         abilities.struckHolders = { [servers] in servers.struckHolders }
         abilities.presenceProbes = { [direct, control] in direct.presenceProbes(control) }
         if let managed = cluster.value as? ManagedCluster {
