@@ -1,4 +1,5 @@
 import ProtocolKit
+import Records
 
 /// The parts of a ``Deployment`` that only coordbench's own have. Each is nil if the deployment lacks it.
 @_documentation(visibility: internal)
@@ -42,6 +43,8 @@ public struct DeploymentAbilities {
     package var withholdSyncs: ((_ members: [NodeID], PowerStakes) throws -> Void)?
     /// The role of a loss of power of all members that could test what the earlier ones have left open; nil if none can.
     package var nextLoss: (() -> LossRole?)?
+    /// Holds one of the members between two steps of a request, for its kill. Nil if their calls can't be seen.
+    package var aimCrash: ((_ members: [NodeID]) -> CrashTarget)?
     /// Is called just before a user's command starts.
     package var expectCommand: (() -> Void)?
     /// The words that run a command where it reaches the members, if they have a network of their own.

@@ -80,7 +80,7 @@ private struct SchemaFields {
     /// Types whose JSON isn't made of their stored properties, and properties that aren't written.
     private static let exceptions = [
         "LatencyHistogram", "Timeline", "OperationRecord.knownServedShare", "PlannedTrial.isQuietRepeat",
-        "PlannedTrial.hasBusyHolders",
+        "PlannedTrial.hasBusyHolders", "PlannedTrial.crashSeries",
     ]
 
     private let definitions: [String: Node]

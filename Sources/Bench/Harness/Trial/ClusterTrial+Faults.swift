@@ -28,6 +28,7 @@ extension ClusterTrial {
         quietUsers?.release()
         seen.faults = schedule.records
         seen.leaders = schedule.leaders
+        if plan.crashSeries != nil { noteCrashSeries(after: schedule) }
         noteDeadNodes(after: schedule)
         seen.load?.isDrillLate = target.drill.hasOutlastedWindow
         seen.load?.commands = commands.finish(ends: target.drill.endTimes)
@@ -39,6 +40,17 @@ extension ClusterTrial {
             environment.interruption.report("'\(failed.fault)' has failed: \(why)")
         }
         if let notice = target.drill.noticeOfRunningCommands { environment.note(notice) }
+    }
+
+    private func noteCrashSeries(after schedule: FaultSchedule) {
+        seen.measured.plan.faults = Array(plan.faults.prefix(schedule.records.count))
+        let untested = "a crash between any two steps of a request, because "
+        if deployment.abilities.aimCrash == nil {
+            untestedSteps =
+                untested + "that needs a seccomp filter, and 'watch-connections' is off or the kernel has none"
+        } else if schedule.mayHaveMissedSteps, plan.crashSeries?.faultsPerRound != plan.faults.count {
+            untestedSteps = untested + "a request has more steps than there was time for"
+        }
     }
 
     /// Ends the looks at the servers. One that a late command has started gets some more time to come back.

@@ -76,7 +76,8 @@ extension ClusterTrial {
             if try trial.take(LoadTurn(whole: quiet.plan)) {
                 let repetition = trial.finish()
                 seen.add(quietRepeat: repetition, disturbance: trial.quietUsers?.disturbance)
-                if quiet.isUnderLoad { seen.add(doubtsAboutTransfers: repetition) }
+                if quiet.isUnderLoad { seen.add(doubtsOfLoadedRepeat: repetition) }
+                if let steps = trial.untestedSteps { seen.note(untested: steps) }
                 seen.evidence = trial.keepEvidence(of: seen)
             }
         } catch {

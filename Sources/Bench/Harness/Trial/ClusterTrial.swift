@@ -46,6 +46,8 @@ final class ClusterTrial {
     var quietUsers: QuietUsers?
     /// What a pass leaves out, with a comma and the reason.
     var untested: String?
+    /// The same for the kills of a ``CrashSeries``.
+    var untestedSteps: String?
     /// Why the further adapters of a lock's holders haven't started; nil if they have.
     var failureOfHolders: String?
     private var isStopped = false

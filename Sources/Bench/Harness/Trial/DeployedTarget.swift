@@ -65,6 +65,7 @@ struct DeployedTarget: FaultTarget {
     func takesConnections(_ node: Int) -> Bool { deployment.abilities.takesConnections?(node) ?? true }
 
     func prepare(forFault number: Int) { stake(number) }
+    func aimCrash(at nodes: [NodeID]) -> CrashTarget { deployment.abilities.aimCrash?(nodes) ?? .none }
     func state(of node: Int) -> NodeState? { nil }
 
     func leader(among nodes: [Int]) -> NodeID? { deployment.leader(among: nodes) }

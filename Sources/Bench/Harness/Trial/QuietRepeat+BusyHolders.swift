@@ -5,9 +5,6 @@ import Records
 extension QuietRepeat {
     /// A fault meets a request at the wrong moment only by chance, so there are several repeats.
     private static let mostWithBusyHolders = 4
-    /// A series has fewer crashes if the nodes would be down for longer.
-    private static let crashesInSeries = UInt64(2)...8
-    private static let downtimeOfSeries = UInt64.seconds(24)
 
     /// Whether a further repeat may begin. The second always does, since it may be the first series.
     static func hasTimeForBusyHolders(after repeats: Int, nanoseconds: UInt64) -> Bool {
@@ -25,39 +22,17 @@ extension QuietRepeat {
         var busy = QuietRepeat(of: trial, .eachFault)
         busy.plan.hasBusyHolders = true
         guard !isSearch, !trial.isDrill else { return [busy] }
-        guard let series = busy.series else { return Array(repeating: busy, count: mostWithBusyHolders) }
-        return [busy, series, series]
+        // A library's own steps can't be aimed at, so some crashes come by the clock.
+        guard let aimed = busy.series(), let timed = busy.series(isAimed: false) else {
+            return (0..<mostWithBusyHolders).map { $0.isMultiple(of: 2) ? busy : busy.aimedOnce }
+        }
+        return [busy, aimed, timed]
     }
 
     /// Such a cut can stop only a library between two steps, as the kills of busy adapters have done.
     private static func cutsOnlyClients(_ fault: TimedFault, in trial: PlannedTrial) -> Bool {
         guard case .partition(let nodes, _)? = fault.form else { return false }
         return nodes.isEmpty || trial.nodes == 1
-    }
-
-    /// The same crash again as soon as it has ended. Nil unless the faults only kill the same nodes together and
-    /// restart them, since a system may not tolerate other overlaps.
-    private var series: QuietRepeat? {
-        let kills = plan.faults.prefix { if case .kill? = $0.form { true } else { false } }
-        let restarts = plan.faults.dropFirst(kills.count)
-        guard !kills.isEmpty, restarts.count == kills.count, restarts.allSatisfy({ $0.form?.isRestart == true }),
-            kills.dropFirst().allSatisfy({ $0.cue == .atOnce }),
-            plan.faults.allSatisfy({ FaultResolver.roles(in: $0.text).isEmpty && $0.cue?.leaderLetter == nil })
-        else { return nil }
-        var cycle = plan.faults
-        // The other nodes serve before these are back.
-        cycle[0].cue = FaultCue(kills.count == plan.nodes ? .served : .up, plus: .milliseconds(150))
-        return repeating(cycle)
-    }
-
-    /// The same repeat with these faults several times.
-    func repeating(_ cycle: [TimedFault]) -> QuietRepeat {
-        let downtime = max(1, cycle[cycle.count - 1].afterNanoseconds - cycle[0].afterNanoseconds)
-        let times = min(
-            max(Self.crashesInSeries.lowerBound, Self.downtimeOfSeries / downtime), Self.crashesInSeries.upperBound)
-        var series = self
-        series.plan.faults = Self.cued(Array(repeatElement(cycle, count: Int(times)).joined()))
-        return series
     }
 
     /// What a pass of a drill leaves out for want of a series of crashes; nil if it leaves out nothing.

@@ -3,7 +3,7 @@ import Records
 
 // A fault must fall between two steps of a transfer to break a bank. One often doesn't.
 extension QuietRepeat {
-    /// A trial with so many faults needs no more.
+    /// A trial with so many faults needs no more, unless kills can be aimed.
     private static let enoughFaults = 8
 
     static func ofTransfers(after seen: Observations) -> [QuietRepeat] {
@@ -11,7 +11,10 @@ extension QuietRepeat {
         // Further losses of power follow anyway, and a command may not work twice.
         guard trial.family == .commit, !trial.losesPower, !trial.hasCommands, trial.isSteadyLoad else { return [] }
         guard seen.load?.isShortOfNodes == false, trial.faults.last?.form?.isEnding == true else { return [] }
-        guard Set(trial.faults.filter(\.threatensState).map(\.afterNanoseconds)).count < enoughFaults else { return [] }
+        let moments = Set(trial.faults.filter(\.threatensState).map(\.afterNanoseconds))
+        guard moments.count < enoughFaults || trial.faults.contains(where: { $0.form?.isPlainKill == true }) else {
+            return []
+        }
         var loaded = QuietRepeat(of: trial, .eachFault)
         loaded.isUnderLoad = true
         loaded.plan.arrival = trial.arrival
@@ -22,11 +25,11 @@ extension QuietRepeat {
 }
 
 extension Observations {
-    /// Takes over what the judge has left undecided in a bank's repeat.
+    /// Takes over what the judge has left undecided in a repeat under load.
     ///
     /// Money that can't be spent undoes the pass. Other doubts don't, since so many faults leave more transfers
     /// without an answer than a sound bank's balances can settle.
-    mutating func add(doubtsAboutTransfers other: Observations) {
+    mutating func add(doubtsOfLoadedRepeat other: Observations) {
         guard quietRepeat?.gap == nil, let verdicts = other.history?.verdicts else { return }
         let doubts = verdicts.filter { !$0.verdict.isCorrect && !$0.verdict.isViolated }
         if let refusals = doubts.first(where: { $0.property == "true-refusals" }) {

@@ -1,7 +1,7 @@
 import ProtocolKit
 import Records
 
-/// A trial's faults once more, while the load holds no lock.
+/// A trial's faults once more, on fresh nodes. Unless it ``isUnderLoad``, the load holds no lock meanwhile.
 ///
 /// A server may rebuild its fencing counter from the locks that are held. In the window, the load or a staked lock
 /// holds the highest token, and hides that. Fresh nodes let even a kill without a restart be repeated.
@@ -34,7 +34,7 @@ struct QuietRepeat {
         self.span = span
     }
 
-    /// None unless a user's lock or bank is about to pass faults.
+    /// None unless a user's system is about to pass faults.
     ///
     /// - Parameter isSearch: see ``TrialEnvironment/isSearch``. Only every fourth round then has one of each kind.
     static func all(after seen: Observations, isSearch: Bool) -> [QuietRepeat] {
@@ -43,7 +43,7 @@ struct QuietRepeat {
             return []
         }
         var repeats = ofCounter(after: seen, isSearch: isSearch) + ofLeases(after: seen, isSearch: isSearch)
-        if !isSearch { repeats += ofTransfers(after: seen) }
+        if !isSearch { repeats += ofTransfers(after: seen) + ofStore(after: seen) }
         return !repeats.isEmpty && Assessment.record(of: seen).verdict.isCorrect ? repeats : []
     }
 
@@ -71,7 +71,7 @@ struct QuietRepeat {
 
     var notice: String {
         let faults = plan.isDrill ? "your commands" : plan.hasCommands ? "the faults and your commands" : "the faults"
-        if isUnderLoad { return "note: a fault meets a half-done transfer only by chance, so the faults are repeated" }
+        if isUnderLoad { return "note: a fault meets a half-done write only by chance, so the faults are repeated" }
         guard !plan.hasBusyHolders else {
             return "note: a request that is cut short may leave a lock without its lease, so \(faults) are repeated"
         }

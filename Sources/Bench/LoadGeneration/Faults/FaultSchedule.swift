@@ -46,6 +46,8 @@ package struct FaultSchedule {
     private var commands: [Int] = []
     private var catchUps = CatchUps()
     private var lengths = FaultLengths()
+    /// Nil unless the kills are aimed.
+    private var crashes: CrashRounds?
     /// The latest fault, and the node that led then.
     private var latest: (fault: TimedFault, leader: NodeID?)?
     /// The client that the last `pause holder` has paused.
@@ -56,6 +58,7 @@ package struct FaultSchedule {
         active = ActiveFaults(resolver, nodes: nodes)
         followsEvents = plan.followsEvents
         preparesAll = plan.isQuietRepeat
+        crashes = plan.crashSeries.map(CrashRounds.init)
         cues = CueWatch(window: start..<start + plan.windowNanoseconds)
         letters = NodeLetters(nodes: nodes)
         electionNanoseconds = plan.pace.timeout(.seconds(1))
@@ -65,6 +68,9 @@ package struct FaultSchedule {
     /// Whether a fault has ended a node that hasn't been restarted.
     package var hasDeadNodes: Bool { !active.dead.isEmpty }
     package var deadNodeCount: Int { active.dead.count }
+
+    /// Whether the last aimed crash has still met a new step.
+    package var mayHaveMissedSteps: Bool { crashes?.mayHaveMissedSteps == true }
 
     package var leaders: [LeaderSighting] { cues.leaders }
 
@@ -132,8 +138,10 @@ package struct FaultSchedule {
             left.removeFirst()
             if next.needsStake || preparesAll { target.prepare(forFault: records.count) }
             let continuesLoss = completesLatest(next) && records.last?.failure == nil
+            let isFirstOfKills = next.form?.isPlainKill == true && latest?.fault.strikesTogether(with: next) != true
             latest = (next, leader)
             let isNamed = letter.map { give($0, to: leader, target) } ?? true
+            if isFirstOfKills { aimCrash(letters.numbered(text), leader: leader, target) }
             let record = inject(letters.numbered(text), leader: leader, continuesLoss: continuesLoss, target)
             records.append(record)
             endWait(lacksLeader: !isNamed, target)
@@ -141,10 +149,18 @@ package struct FaultSchedule {
             let since = next.form?.powerLoss == nil ? record.afterNanoseconds : target.now &- start
             if record.failure == nil { lengths.note(next, at: heldSince ?? since) }
             pollDeaths(target)
+            if crashes?.ends(afterFaults: records.count, elapsed: target.now &- start) == true { left = [] }
         }
         guard followsEvents, left.isEmpty, isDue(target) else { return }
         if active.resolver.roles.hasLeader { _ = cues.leader(among: active.running(in: target), target) }
         isComplete = true
+    }
+
+    private mutating func aimCrash(_ text: String, leader: NodeID?, _ target: any FaultTarget) {
+        // A kill that finds no node is missed when it is injected.
+        guard crashes != nil, let kill = try? active.resolver.resolve(text, leader: leader) else { return }
+        let point = target.aimCrash(at: kill.fault.nodes + companions(of: kill))
+        crashes?.note(point)
     }
 
     /// The window's end must not spare some nodes of a fault that has struck others.

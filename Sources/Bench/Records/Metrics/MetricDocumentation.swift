@@ -105,7 +105,10 @@ package enum MetricDocumentation {
         ("hostSpeeds", "The machine's speed at a fixed piece of work, in each tenth of each block."),
         ("incidents", "Servers that exited, restarted or stalled without a planned fault."),
         ("isInterrupted", "Whether the trial was interrupted."),
-        ("laterFaults", "The faults after the window: further losses of power, or repeats while the load rests."),
+        (
+            "laterFaults",
+            "The faults after the window: further losses of power, or repeats on fresh nodes or of a drill."
+        ),
         ("messages", "The messages of Maelstrom nodes around a violation."),
         (
             "operations",

@@ -12,6 +12,9 @@ extension Fault {
     /// Whether it restarts a node.
     package var isRestart: Bool { if case .restart = self { true } else { false } }
 
+    /// Whether it kills a node at once, and leaves its files as they are.
+    package var isPlainKill: Bool { if case .kill = self { true } else { false } }
+
     package var isPartition: Bool { if case .partition = self { true } else { false } }
 
     /// Whether it cuts or delays links between nodes.
@@ -64,12 +67,12 @@ extension TrialRecord {
     /// The faults of the window, and those after it.
     package var allFaults: [FaultRecord] { faults + (laterFaults ?? []) }
 
-    /// Whether the later faults struck while the load held no lock. Those never cut the power.
+    /// Whether the later faults were a repeat of the planned ones. Those never cut the power.
     package var hasQuietRepeat: Bool { laterFaults?.contains { $0.form?.powerLoss != nil } == false }
 
     /// Says what happened in such a repeat.
     package var wordsOfQuietRepeat: String {
-        guard plan.family != .commit else { return "fresh nodes got the faults several times" }
+        guard plan.family == .locks else { return "fresh nodes got the faults several times" }
         return (plan.isDrill ? "your commands ran" : "fresh nodes got the faults") + " again while the load rested"
     }
 

@@ -132,6 +132,8 @@ public struct PlannedTrial: Sendable, Hashable, Codable {
     package var isQuietRepeat = false
     /// Whether further users keep taking locks in such a repeat.
     package var hasBusyHolders = false
+    /// Nil unless the kills of such a repeat are aimed.
+    package var crashSeries: CrashSeries?
     /// True for a trial in virtual time; nil on sockets.
     package var isSimulated: Bool?
     /// The parts of the trial's surroundings; each is nil if it adds nothing.

@@ -18,8 +18,6 @@ final class RequestHold: CallWatcher {
         case lostReply(after: Int, ReplyLoss)
     }
 
-    private enum Target { case connection, file, unknown }
-
     private struct State {
         /// By each adapter's number in ``Links``. The calls of the others go through.
         var leads: [Int: Lead] = [:]
@@ -57,10 +55,9 @@ final class RequestHold: CallWatcher {
     }
 
     func take(_ call: HeldCall) -> Bool {
-        guard [CSECCOMP_WRITE, CSECCOMP_CHANGE_OF_NAME].contains(call.facts.kind) else { return false }
         var isTaken = false
         state.update { state in
-            guard let lead = state.leads[call.member], let target = Self.target(of: call) else { return }
+            guard let lead = state.leads[call.member], let target = call.writeTarget else { return }
             switch lead {
             case .passes(0), .failures(0):
                 state.held.append(call)
@@ -68,11 +65,11 @@ final class RequestHold: CallWatcher {
                 state.leads[call.member] = .passes(count - 1)
                 return
             case .failures(let count):
-                guard target == .connection, Self.breakConnection(of: call) else { return }
+                guard target.isConnection, Self.breakConnection(of: call) else { return }
                 state.leads[call.member] = .failures(count - 1)
                 state.latestFailure = MonotonicClock.now()
             case .lostReply(let count, let loss):
-                guard target == .connection else { return }
+                guard target.isConnection else { return }
                 state.leads[call.member] = count > 0 ? .lostReply(after: count - 1, loss) : nil
                 guard count == 0, let socket = Self.deafenSocket(of: call, loss) else { return }
                 state.deafSockets.append(socket)
@@ -101,24 +98,5 @@ final class RequestHold: CallWatcher {
         // This alone would let a quick reply be read.
         if loss == .endOfConnection { shutdown(socket, Int32(SHUT_RD)) }
         return socket
-    }
-
-    /// Nil for a call by which one thread only wakes another.
-    private static func target(of call: HeldCall) -> Target? {
-        guard call.facts.kind == CSECCOMP_WRITE else { return .file }
-        guard let name = AtomicFile.linkTarget("/proc/\(call.facts.thread)/fd/\(call.facts.descriptor)") else {
-            return .unknown
-        }
-        if name.hasPrefix("/") { return .file }
-        return name.hasPrefix("socket:") && !isOnSocketPair(call) ? .connection : nil
-    }
-
-    private static func isOnSocketPair(_ call: HeldCall) -> Bool {
-        guard let socket = call.copySocket() else { return false }
-        defer { close(socket) }
-        var peer = sockaddr()
-        var length = socklen_t(MemoryLayout<sockaddr>.size)
-        // Its peer has a family, and no name.
-        return getpeername(socket, &peer, &length) == 0 && length == MemoryLayout<sa_family_t>.size
     }
 }

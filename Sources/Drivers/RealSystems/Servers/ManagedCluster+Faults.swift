@@ -95,6 +95,7 @@ extension ManagedCluster {
             links?.change { $0.cuts.formUnion(cuts) }
         case .heal:
             releaseSyncs()
+            crashAim?.release()
             links?.change { ($0.cuts, $0.delays) = ([], [:]) }
         case .delay(let from, let to, let nanoseconds):
             let direction = Links.Direction(from: Int(from.rawValue), to: Int(to.rawValue))

@@ -59,6 +59,7 @@ final class ManagedCluster: MemberProcesses {
     private let isStopped = Atomic(false)
     let brake: SyncBrake?
     let power: PowerSupply?
+    let crashAim: CrashAim?
     let filter: CallFilter?
     /// Shows the relay where adapters dial; nil unless a cut is meant for them.
     let filterOfAdapters: CallFilter?
@@ -123,8 +124,11 @@ final class ManagedCluster: MemberProcesses {
             links = network ?? relay
         }
         power = plan.losesPower ? try PowerSupply(plan) : nil
+        crashAim =
+            plan.crashSeries != nil && product.watchesConnections
+            ? CrashAim(clientPorts: layout.ports.map { $0.first ?? 0 }, haveRoles: plan.family == .commit) : nil
         let watchers: [(any CallWatcher)?] = [
-            power, brake, product.watchesConnections && layout.isRelayed ? relay : nil,
+            power, brake, crashAim, product.watchesConnections && layout.isRelayed ? relay : nil,
         ]
         filter = try CallFilter(watchers.compactMap(\.self), loop: brake?.loop)
         let watchesAdapters = product.watchesConnections && layout.cutsAdapters

@@ -189,6 +189,9 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
             abilities.term = { [self] in term }
             abilities.takesConnections = managed.takesConnections
             abilities.withholdSyncs = { try managed.withholdSyncs(of: $0.map { Int($0.rawValue) }, $1) }
+            if let aim = managed.crashAim {
+                abilities.aimCrash = { aim.aim(at: $0.map { Int($0.rawValue) }, isCancelled: managed.isCancelled) }
+            }
             // A restart could hide that a node hasn't come back.
             abilities.nextLoss = { [self] in
                 closedMember == nil && divergence == nil && !servers.lacksNode ? managed.power?.decideNextLoss() : nil

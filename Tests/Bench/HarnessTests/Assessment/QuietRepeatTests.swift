@@ -15,6 +15,7 @@ struct QuietRepeatTests {
     private func fencedLock() throws -> Observations {
         var seen = try ObservedTrial.observations(faults: ObservedTrial.crash)
         seen.measured.plan.systemFile = "mine.yaml"
+        seen.measured.plan.family = .locks
         seen.history?.verdicts.append(JudgedProperty(property: "fencing", verdict: .correct, basis: ""))
         return seen
     }
@@ -47,7 +48,7 @@ struct QuietRepeatTests {
     @Test(
         "only a crash of the same nodes comes in a quick series",
         arguments: [
-            ("1s kill 0; 2s restart 0", [2, 16, 16]), ("1s kill 0; 9s restart 0", [2, 6, 6]),
+            ("1s kill 0; 2s restart 0", [2, 48, 16]), ("1s kill 0; 9s restart 0", [2, 10, 6]),
             ("1s partition c0|rest; 2s heal", []),
             ("1s kill leader; 2s restart former-leader", [2, 2, 2, 2]),
             ("1s kill 0; 2s kill 1; 3s restart 0; 3s restart 1", [4, 4, 4, 4]),
@@ -86,7 +87,7 @@ struct QuietRepeatTests {
     @Test(
         "a bank gets a series of the faults that end, under its own load",
         arguments: [
-            ("1s kill 0; 2s restart 0", [16]), ("1s partition 0|1; 9s heal", [6]), ("1s kill 0", []),
+            ("1s kill 0; 2s restart 0", [48]), ("1s partition 0|1; 9s heal", [6]), ("1s kill 0", []),
             ("1s power-off 0; 2s restart 0", []),
         ])
     func bank(planned: String, counts: [Int]) throws {
@@ -96,6 +97,7 @@ struct QuietRepeatTests {
         seen.measured.plan.faults = try faults(planned)
         let repeats = QuietRepeat.ofTransfers(after: seen)
         #expect(repeats.map(\.plan.faults.count) == counts)
+        #expect(repeats.first?.plan.crashSeries?.leastRounds == (counts == [48] ? 8 : nil))
         #expect(repeats.allSatisfy { $0.isUnderLoad && $0.plan.arrival == seen.measured.plan.arrival })
     }
 
@@ -107,7 +109,7 @@ struct QuietRepeatTests {
         var other = seen
         other.history?.verdicts = [JudgedProperty(property: property, verdict: .unknown(reason: "why"), basis: "")]
         seen.quietRepeat = QuietObservation(gap: nil)
-        seen.add(doubtsAboutTransfers: other)
+        seen.add(doubtsOfLoadedRepeat: other)
         let record = Assessment.record(of: seen)
         #expect(record.verdict.isCorrect == (property == "atomic"))
         #expect(record.verdict.reason?.hasSuffix("why") ?? (record.untested == "a series of faults, because why"))

@@ -1,0 +1,51 @@
+import ProtocolKit
+import Records
+
+// A fault meets a request at the wrong moment only now and then, so it comes several times.
+extension QuietRepeat {
+    /// A series has fewer rounds if the nodes would be down for longer.
+    private static let usualRounds = (count: UInt64(2)...8, downtime: UInt64.seconds(24))
+    private static let aimedRounds = (count: UInt64(2)...24, downtime: CrashSeries.longestNanoseconds)
+
+    /// The same crash again as soon as it has ended. Nil unless the faults only kill the same nodes together and
+    /// restart them, since a system may not tolerate other overlaps.
+    ///
+    /// - Parameter leastRounds: nil for the usual number.
+    func series(leastRounds: Int? = nil, isAimed: Bool = true) -> QuietRepeat? {
+        let kills = plan.faults.prefix { $0.form?.isPlainKill == true }
+        let restarts = plan.faults.dropFirst(kills.count)
+        guard !kills.isEmpty, restarts.count == kills.count, restarts.allSatisfy({ $0.form?.isRestart == true }),
+            kills.dropFirst().allSatisfy({ $0.cue == .atOnce }),
+            plan.faults.allSatisfy({ FaultResolver.roles(in: $0.text).isEmpty && $0.cue?.leaderLetter == nil })
+        else { return nil }
+        var round = plan.faults
+        // The other nodes serve before these are back.
+        round[0].cue = FaultCue(kills.count == plan.nodes ? .served : .up, plus: .milliseconds(150))
+        return repeating(round, leastRounds: leastRounds, isAimed: isAimed)
+    }
+
+    /// The same repeat with these faults several times. Aimed kills go on for as long as they find further steps.
+    func repeating(_ round: [TimedFault], leastRounds: Int? = nil, isAimed: Bool = true) -> QuietRepeat {
+        let downtime = max(1, round[round.count - 1].afterNanoseconds - round[0].afterNanoseconds)
+        func rounds(within bounds: (count: ClosedRange<UInt64>, downtime: UInt64)) -> Int {
+            Int(min(max(bounds.count.lowerBound, bounds.downtime / downtime), bounds.count.upperBound))
+        }
+        var series = self
+        var count = rounds(within: Self.usualRounds)
+        if isAimed, round.contains(where: { $0.form?.isPlainKill == true }) {
+            series.plan.crashSeries = CrashSeries(faultsPerRound: round.count, leastRounds: leastRounds ?? count)
+            count = rounds(within: Self.aimedRounds)
+        }
+        series.plan.faults = Self.cued(Array(repeatElement(round, count: count).joined()))
+        return series
+    }
+
+    /// The same repeat, in which the kills are aimed.
+    var aimedOnce: QuietRepeat {
+        var aimed = self
+        if plan.faults.contains(where: { $0.form?.isPlainKill == true }) {
+            aimed.plan.crashSeries = CrashSeries(faultsPerRound: plan.faults.count, leastRounds: 1)
+        }
+        return aimed
+    }
+}

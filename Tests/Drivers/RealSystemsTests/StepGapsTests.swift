@@ -1,0 +1,48 @@
+import Records
+import Testing
+
+@testable import RealSystems
+
+@Suite("The gaps between a request's steps")
+struct StepGapsTests {
+    /// Returns the position of the step before which each crash has come.
+    private func crashes(demand: StepGaps.Demand, in request: (Int) -> [StepGaps.Step]) -> [Int] {
+        var gaps = StepGaps(tellsMembersApart: false)
+        // Some requests come before the first kill is due.
+        for step in (0..<3).flatMap(request) { _ = gaps.gap(before: step, of: 1, in: 0) }
+        var places: [Int] = []
+        for number in 3..<50 {
+            for (place, step) in request(number).enumerated() {
+                guard let gap = gaps.gap(before: step, of: 1, in: 0) else { continue }
+                if gaps.takeCrash(in: gap, demand) != nil { places.append(place) }
+            }
+        }
+        return places
+    }
+
+    @Test("two files whose names differ only by a number have the first gap between them")
+    func twoFiles() {
+        let transfer: [StepGaps.Step] = [.file("/0.log"), .file("/0.log"), .file("/1.log"), .answer, .answer]
+        #expect(crashes(demand: .betweenFiles) { _ in transfer } == [2])
+        #expect(crashes(demand: .untested) { _ in transfer } == [0, 1, 2, 3])
+        #expect(crashes(demand: .testedOnce) { _ in transfer } == [0, 1, 2, 3, 0, 1, 2, 3])
+    }
+
+    @Test("a thread that only logs gets a crash within a record, and one between two")
+    func logger() {
+        #expect(crashes(demand: .untested) { _ in [.file("/log"), .file("/log")] } == [0, 1])
+    }
+
+    @Test("temporary files with ever new names count as one")
+    func temporaryFiles() {
+        let places = crashes(demand: .untested) { [.file("/tmp" + String(repeating: "x", count: $0)), .name, .answer] }
+        #expect(places == [0, 1, 2])
+    }
+
+    @Test("members count apart if they have roles", arguments: [false, true])
+    func members(haveRoles: Bool) {
+        var gaps = StepGaps(tellsMembersApart: haveRoles)
+        let both = [0, 1].map { gaps.gap(before: .name, of: UInt32($0), in: $0) }
+        #expect((both[0] != both[1]) == haveRoles)
+    }
+}

@@ -1,0 +1,55 @@
+import Records
+import Testing
+import Tier
+
+@Suite("A crash between two steps of a request", .needs("python3"), .slow, .takingTurns, .timeLimit(.minutes(10)))
+struct AimedCrashTests {
+    // Under so light a load, the planned crash hardly ever meets a request.
+    private static let flags =
+        "--clients 2 --think 50ms --warm-up 0s --timeout 20s --fault 'served+200ms kill 0 for 10ms'"
+
+    private func store(_ way: String) -> String { OwnSystem.smallStore("steps.py", way: way, nodes: 1) }
+
+    private func file(_ head: String, way: String) -> String {
+        "\(head)\noptions: {way: \(way)}\nnodes: 1\nstart: \(OwnSystem.python("steps.py"))\n"
+    }
+
+    @Test("a store must not erase first, or answer first", arguments: Tier.sample(1, of: ["truncating", "deferring"]))
+    func brokenStore(way: String) async throws {
+        let run = try await OwnSystem.run(store(way), Self.flags)
+        #expect(run.result.status == 4, "\(run.result.testDescription)")
+    }
+
+    @Test("a sound store passes, and its crashes end when each step has had two")
+    func soundStore() async throws {
+        let run = try await OwnSystem.run(store("renaming"), Self.flags)
+        let record = try #require(run.records.first, "\(run.result.testDescription)")
+        #expect(record.verdict.isCorrect && record.untested == nil, "\(run.result.testDescription)")
+        // The steps are a write, a rename and an answer. The last crash finds none that is left.
+        let crashes = record.laterFaults?.count { $0.fault == "kill 0" } ?? 0
+        #expect((2...2 * 3 + 1).contains(crashes))
+    }
+
+    @Test("without the filter, a pass says that no crash was aimed", .enabled(if: Tier.isAll))
+    func unfiltered() async throws {
+        let run = try await OwnSystem.run(store("renaming") + "watch-connections: false\n", Self.flags)
+        #expect(run.records.first?.untested?.contains("any two steps") == true, "\(run.result.testDescription)")
+    }
+
+    @Test(
+        "SQLite commits two files together only with a journal", .enabled(if: Tier.isAll),
+        arguments: ["journal", "wal"])
+    func bank(way: String) async throws {
+        let head = "service: bank\npromise: atomic\nclient:\n  adapter: \(OwnSystem.python("bank_adapter.py"))"
+        let run = try await OwnSystem.run(file(head, way: way), Self.flags)
+        #expect(run.result.status == (way == "journal" ? 0 : 4), "\(run.result.testDescription)")
+    }
+
+    @Test("a lock that is stored before its lease gets no pass", .enabled(if: Tier.isAll))
+    func lock() async throws {
+        let head = OwnSystem.oneLogLocks.replacing("fenced", with: "exclusive")
+        let run = try await OwnSystem.run(file(head, way: "leasing"), Self.flags + " --lease 4s")
+        let reason = run.records.first?.verdict.reason
+        #expect(reason?.contains(/still held|never granted again/) == true, "\(run.result.testDescription)")
+    }
+}
