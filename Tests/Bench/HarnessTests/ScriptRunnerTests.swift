@@ -99,4 +99,17 @@ struct ScriptRunnerTests {
         }
         #expect(answered.sorted() == Array(0..<200))
     }
+
+    @Test("neither a script nor the removal sends more at once than running servers may get")
+    func harmlessDepth() {
+        var scripted = 0
+        let runner = ScriptRunner(
+            timeoutNanoseconds: .seconds(1), mostDepth: 4, setAlarm: { _, _ in }, send: { _, _, _ in scripted += 1 })
+        runner.run(count: 1_000, mustSucceed: true) { _ in }
+        var deletions: [OperationID] = []
+        let cleanup = Cleanup(count: 1_000, clients: 1, depth: 4) { deletions.append($2) }
+        cleanup.advance()
+        cleanup.ended(deletions.removeFirst(), .answered)
+        #expect(scripted == 4 && deletions.count == 4)
+    }
 }

@@ -10,11 +10,12 @@ import ProtocolKit
 final class Cleanup: @unchecked Sendable {  // everything mutable is confined to the loop
     /// The first operation ID for deletions, above those of users and scripts.
     static var firstID: UInt64 { 1 << 48 }
-    private static let depth = 512
+    private static let usualDepth = 512
     /// The number of failures after which the servers are assumed to forbid deletion.
     private static let mostFailures = 1_000
 
     private let clients: Int
+    private let depth: Int
     private let send: (_ place: Int, _ client: Int, OperationID) -> Void
     /// The deletions that haven't been sent: first one for each client, then all.
     private var unsent: Range<Int>
@@ -25,14 +26,16 @@ final class Cleanup: @unchecked Sendable {  // everything mutable is confined to
     private var answered = 0
     private let isOver = DispatchSemaphore(value: 0)
 
-    init(count: Int, clients: Int, send: @escaping (_ place: Int, _ client: Int, OperationID) -> Void) {
+    /// - Parameter depth: the most deletions at once; nil for the usual number.
+    init(count: Int, clients: Int, depth: Int?, send: @escaping (_ place: Int, _ client: Int, OperationID) -> Void) {
         self.clients = clients
+        self.depth = min(Self.usualDepth, depth ?? .max)
         self.send = send
         unsent = 0..<clients + count
     }
 
     func advance() {
-        while failures < Self.mostFailures, underWay.count < Self.depth,
+        while failures < Self.mostFailures, underWay.count < depth,
             let place = again.popLast()
                 ?? (unsent.lowerBound < clients || answered >= clients ? unsent.popFirst() : nil)
         {
@@ -78,6 +81,13 @@ final class Cleanup: @unchecked Sendable {  // everything mutable is confined to
 }
 
 extension LoadSession {
+    /// The most operations at once outside the load; nil if more than its own do no harm.
+    ///
+    /// An adapter or an HTTP client may open a connection for each, which the servers' application needs too.
+    var harmlessDepth: Int? {
+        plan.isFromFile && plan.subject.sharesServers ? max(4, share.clients.count * plan.inFlight) : nil
+    }
+
     /// Ends the load, whatever state it is in, and removes what it has written. Waits on the calling thread.
     ///
     /// - Parameter ownOnly: whether each generator removes what its users have written. Otherwise the first removes all
@@ -88,7 +98,8 @@ extension LoadSession {
             // No user may draw a write between the list and the end of the load.
             let (count, shellCommands) = service.prepareRemoval(ofOwnWrites: ownOnly)
             guard count > 0 else { return nil }
-            let cleanup = Cleanup(count: ownOnly || share.generator == 0 ? count : 0, clients: share.clients.count) {
+            let own = ownOnly || share.generator == 0 ? count : 0
+            let cleanup = Cleanup(count: own, clients: share.clients.count, depth: harmlessDepth) {
                 [unowned self] in service.sendRemoval($0, client: $1, $2, at: MonotonicClock.now())
             }
             abandon()

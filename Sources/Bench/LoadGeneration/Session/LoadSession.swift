@@ -54,6 +54,7 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
     var isUndoingTries = false
     private(set) lazy var scripts = ScriptRunner(
         timeoutNanoseconds: plan.timeoutNanoseconds, toleratedSilence: plan.followsEvents ? .seconds(10) : 0,
+        mostDepth: harmlessDepth,
         setAlarm: { [unowned self] in loop.alarms.set(at: $0, $1) },
         send: { [unowned self] in service.sendScripted($0, $1, at: $2) })
     /// Whether some of the users' final reads stayed unanswered, or the time for the reads ran out.

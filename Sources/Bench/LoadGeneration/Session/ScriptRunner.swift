@@ -41,6 +41,7 @@ final class ScriptRunner {
     /// A silence that a script with retries sits out, if it is longer than the usual one.
     var toleratedSilence: UInt64
     private let timeout: UInt64
+    private let mostDepth: Int
     private let setAlarm: (_ due: UInt64, @escaping (_ now: UInt64) -> Void) -> Void
     private let send: (_ place: Int, OperationID, _ now: UInt64) -> Void
     /// IDs go on from script to script, because abandoned operations may end during a later one.
@@ -64,12 +65,13 @@ final class ScriptRunner {
     private var onEnd: ((Failure?) -> Void)?
 
     init(
-        timeoutNanoseconds: UInt64, toleratedSilence: UInt64 = 0,
+        timeoutNanoseconds: UInt64, toleratedSilence: UInt64 = 0, mostDepth: Int? = nil,
         setAlarm: @escaping (_ due: UInt64, @escaping (_ now: UInt64) -> Void) -> Void,
         send: @escaping (_ place: Int, OperationID, _ now: UInt64) -> Void
     ) {
         (timeout, self.setAlarm, self.send) = (timeoutNanoseconds, setAlarm, send)
         self.toleratedSilence = toleratedSilence
+        self.mostDepth = min(Self.depth, mostDepth ?? .max)
     }
 
     /// Whether the latest script has operations, and none was answered.
@@ -88,7 +90,7 @@ final class ScriptRunner {
     func run(count: Int, mustSucceed: Bool, depth: Int? = nil, then done: @escaping (Failure?) -> Void) {
         abandon()
         let usual = count <= 2 * Self.depth ? 1 : Self.depth
-        fullRoom = min(Self.depth, depth ?? usual)
+        fullRoom = min(mostDepth, depth ?? usual)
         (self.count, unsent, dropped, isUnanswered, failedPlaces) = (count, 0..<count, 0..<0, count > 0, [])
         begin(mustSucceed ? .mustSucceed : .once, then: done)
     }
