@@ -44,7 +44,10 @@ extension PostgreSQLServers {
     /// The number of the load's sessions from which on no client connects. All users may connect at once just below it.
     func sessionLimit(on server: Int, shares: Int, _ control: Control) throws -> Int {
         let room = try connectionQuotas(on: server, control).map(\.room).min() ?? 0
-        return max(shares * (users + watchers), room - shares * users)
+        let needed = shares * (users + watchers)
+        // The stakes of locks and the check of a bank have sessions of their own.
+        let ample = schema == .locks || schema == .accounts ? Int.max : needed + shares * max(users / 2, 8)
+        return max(needed, min(ample, room - shares * users))
     }
 
     private func connectionQuotas(on server: Int, _ control: Control) throws -> [PostgreSQLQuota] {

@@ -72,7 +72,7 @@ final class PostgreSQLServers: ServerGroup {
         state = Mutex(State(members: endpoints.map { _ in Member() }))
     }
 
-    private var isManaged: Bool { plan.connect.isEmpty }
+    var isManaged: Bool { plan.connect.isEmpty }
 
     /// Whether the addresses are those of a primary and its standbys.
     private var canFailOver: Bool { schema != .accounts && endpoints.count > 1 }

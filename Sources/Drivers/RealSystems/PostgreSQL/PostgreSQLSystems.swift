@@ -25,8 +25,11 @@ struct PostgreSQLSystem: RealSystem {
 
     func makeClients(_ seats: [Seat], of servers: PostgreSQLServers, _ settings: DriverSettings) -> [Client] {
         let statements = Statements(table: servers.table(on: 0))
+        var session = statements.session
+        // Otherwise each timeout at a lock would leave a session waiting.
+        if !servers.isManaged { session.settings = [servers.timeLimit] }
         return seats.map { seat in
-            let pool = Pool(limit: settings.inFlight) { servers.route(seat, statements.session) }
+            let pool = Pool(limit: settings.inFlight) { [session] in servers.route(seat, session) }
             return { command, call in pool.lend(to: call) { $0.use(call) { statements.perform(command, on: $0, call) } }
             }
         }

@@ -191,6 +191,7 @@ struct PostgreSQLServerTests {
                 "--clients 2 --key-count 4 --mix put=1 --warm-up 0s --duration 3s --timeout 200ms")
             #expect(!stalled.records.isEmpty, "\(stalled.result.testDescription)")
             #expect(try await own.shell("grep 'too many connections' log; true") == "")
+            #expect(try await own.shell("grep 'due to statement timeout' log; true") != "")
             #expect(try await server.run(OwnPostgreSQL.leftovers) == "")
         }
     }
