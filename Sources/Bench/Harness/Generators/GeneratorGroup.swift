@@ -76,6 +76,7 @@ package final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind 
         case .startLastingHolders: for session in sessions(first: true) { session.startLastingHolders() }
         case .startPatientHolders(let count):
             for session in sessions(first: true) { session.startPatientHolders(count: count) }
+        case .testFailingRivals(let step): for session in sessions(first: true) { session.testFailingRivals(step) }
         case .releaseIdleHolders: for session in sessions(first: true) { session.releaseIdleHolders() }
         case .abandonIdleHolders: for session in sessions(first: true) { session.abandonIdleHolders() }
         case .awaitRenewals(let percent):

@@ -21,6 +21,7 @@ package enum LoadOrder: Sendable, Codable {
     case startIdleHolders
     case startLastingHolders
     case startPatientHolders(count: Int)
+    case testFailingRivals(FailingRivals.Step)
     case releaseIdleHolders
     case abandonIdleHolders
     case awaitRenewals(percent: UInt64)

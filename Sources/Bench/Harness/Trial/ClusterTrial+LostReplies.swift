@@ -12,8 +12,26 @@ extension ClusterTrial {
     /// - Returns: what has stayed untested, and why; nil if nothing has.
     func loseReplies() -> String? {
         let gaps = [sweepSends(with: .endOfConnection), sweepSends(with: .silence)]
+        failRivals()
         setHolders(.sparesStarted)
         return gaps.compactMap(\.self).first.map { "a grant whose reply is lost, because \($0)" }
+    }
+
+    /// Lets the spares ask for locks that others hold, while their replies are lost or their sends fail.
+    private func failRivals() {
+        let spares = HolderShifts(plan).spares
+        let faults: [HolderState] = [
+            .repliesLost(after: (0..<spares).map { $0 / 2 }, .endOfConnection),
+            .requestsFailing(counts: (0..<spares).map { 1 + $0 / 2 }),
+        ]
+        for fault in faults where prepareRound(before: .max) {
+            load.awaitTest(.testFailingRivals(.hold(count: spares)), environment.interruption)
+            setHolders(fault)
+            load.awaitTest(.testFailingRivals(.ask), environment.interruption)
+            setHolders(.requestsStruck)
+            setHolders(.requestsFreed)
+            load.awaitTest(.testFailingRivals(.release), environment.interruption)
+        }
     }
 
     /// Returns why it hasn't reached each send; nil if it has.

@@ -100,7 +100,11 @@ extension LoadSession {
         }
     }
 
-    private var lastingLease: UInt64 { min(plan.workload.leaseNanoseconds, PlannedTrial.longestLeaseWait) }
+    package func testFailingRivals(_ step: FailingRivals.Step) {
+        testPausedHolders { holders, _, done in holders.failingRivals.take(step, at: MonotonicClock.now(), then: done) }
+    }
+
+    private var lastingLease: UInt64 { plan.lastingLease }
 
     /// Lets them release. Their locks then count among the ``AbandonedLocks``, since those releases are to fail.
     package func abandonIdleHolders() {

@@ -32,6 +32,8 @@ final class PausedHolders {
         [weak self] lock, _ in
         self?.locks.append(Lock(number: lock.number, client: lock.client))
     }
+    private(set) lazy var failingRivals = FailingRivals(
+        plan, lease: plan.lastingLease, requestsWithLease(plan.lastingLease))
     private var locks: [Lock] = []
     private var idleHolders = 0
     /// The locks that the latest idle holders haven't got in time, with their clients.

@@ -53,6 +53,9 @@ extension PlannedTrial {
 
     package var cutsClients: Bool { faults.contains { $0.separatedClients?.isEmpty == false } }
 
+    /// A lease that outlasts a library's retries.
+    package var lastingLease: UInt64 { min(workload.leaseNanoseconds, Self.longestLeaseWait) }
+
     /// The trial waits for its end, so it is short unless it has to outlast a restart.
     package var leaseOfAbandonedLocks: UInt64 {
         let mayRestart = hasCommands || faults.contains { $0.form?.isRestart == true }

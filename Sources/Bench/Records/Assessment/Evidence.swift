@@ -65,8 +65,8 @@ struct Evidence {
         let time = DurationText.write(record.plan.patienceWithAbandonedLocks)
         guard tally.refusedUnreleased < tally.refused else {
             guard tally.hasLeases else {
-                return "a release failed or a grant's reply was lost, and that lock was still held \(time) later, "
-                    + "although its release was sent again"
+                return "a release failed or a grant's reply was lost, and that lock was still held \(time) later; "
+                    + "only a release can free it"
             }
             return "a release failed or a grant's reply was lost, and that lock was still held \(time) after its "
                 + "lease; the library's renewals or its session may keep it"

@@ -22,6 +22,7 @@ extension PlannedTrial {
     package static let firstUserOfCommands = 98_304
     package static let firstPausedUser = 131_072
     package static let firstIdleUser = 196_608
+    package static let firstFailingRival = 229_376
 
     /// The owner's number of one of a client's further users. The users of the load and of scripts have the lower ones.
     package func owner(ofFurtherUser user: Int, client: Int) -> Int { (inFlight + 1 + user) * clients + client }

@@ -119,6 +119,10 @@ final class CarriedLocks {
         carrier.send(request, call) { [self] reply in
             guard case .done(let token) = reply else {
                 (call.mayHaveEffect, call.setback) = (false, .notDone(.timedOut, "the lock stayed busy"))
+                // At its deadline, a request would be in doubt. Its release could free a lock that the library has lost.
+                if call.patientUntil > 0, sent > call.started + (call.patientUntil - call.started) / 2 {
+                    return call.fail(.notDone(.timedOut, "the lock stayed busy"))
+                }
                 // A grant by the next node would hide that this one keeps the lock for ever.
                 call.staysWithNode = isStaked
                 let pause = isStaked ? pauseOfRival(refusedSince: sent) : 1

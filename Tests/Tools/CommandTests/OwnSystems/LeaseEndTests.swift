@@ -63,7 +63,8 @@ struct LeaseEndTests {
         #expect(leases ? record.verdict.reason?.contains("leases: false") == true : record.verdict.isCorrect, "\(text)")
     }
 
-    @Test("a lost reply must not leave them held", .enabled(if: Tier.isAll), arguments: ["sound", "orphaning"])
+    @Test(
+        "a lost reply must not leave them held", .enabled(if: Tier.isAll), arguments: ["sound", "orphaning", "denying"])
     func cutWithoutLeases(way: String) async throws {
         let (record, text) = try await run(
             way: way, client: Self.renewing, leases: false, nodes: 1,
@@ -151,7 +152,7 @@ struct LeaseEndTests {
 
     @Test(
         "so is a request that ignores the owner only after a failure", .enabled(if: Tier.isAll),
-        arguments: ["forcing", "restoring", "cleaning"])
+        arguments: ["forcing", "restoring", "cleaning", "assuming"])
     func fallback(way: String) async throws {
         let (record, text) = try await run(
             way: way, client: Self.renewing, nodes: 1, flags: "--fault '1s partition c0|rest for 500ms'")

@@ -11,6 +11,8 @@ If it is `cleaning`, an acquisition that has failed frees the lock whoever holds
 If it is `orphaning`, an acquisition looks seven times first, and a release frees only a lock whose grant has arrived.
 If it is `counting`, an acquisition that has failed is repeated, and the lock then needs two releases.
 If it is `impatient`, the same holds for one that has timed out, and any other failure is cleaned up.
+If it is `assuming`, an acquisition that has failed is repeated, and then counts a lock that is taken as its own.
+If it is `denying`, the same lock counts as another's, even if the first attempt has taken it.
 If it is `quitting`, the process ends after a pause of two seconds.
 """
 
@@ -120,7 +122,15 @@ def ask(request):
         return put(request, "0")
     if os.environ["WAY"] == "steps":
         return put(request, "none") or put(request, f"+{request['lease_ms']}")
+    if request["owner"] in lost:
+        return {"type": "error", "code": 22}
     refusal = put(request, heartbeat.name)
+    if refusal.get("code") == 0 and os.environ["WAY"] == "denying" and not put(request, "mine"):
+        lost.add(request["owner"])
+        return {"type": "error", "code": 22}
+    if refusal.get("code") == 0 and os.environ["WAY"] == "assuming":
+        second = put(request, heartbeat.name)
+        return {} if second.get("code") == 22 else second
     if refusal.get("code") == 0 and os.environ["WAY"] == "cleaning":
         put(request, "force")
     return refusal
