@@ -70,6 +70,7 @@ package enum Assessment {
             record.verdicts = [JudgedProperty(property: "unjudged", verdict: record.verdict, basis: "nothing")]
         }
         if let note = note(onUnsyncedDataIn: record) { record.warnings.append(note) }
+        if let note = note(onCalmBankIn: record) { record.warnings.append(note) }
         record.warnings = record.warnings.uniqued()
         return record
     }
@@ -146,6 +147,14 @@ package enum Assessment {
         record.faults[places[number]].wasReached = false
     }
 
+    /// Without a fault, a transfer in two separate steps is as atomic as any.
+    private static func note(onCalmBankIn record: TrialRecord) -> String? {
+        guard record.verdict.isCorrect, record.plan.isUsersOwn, record.plan.family == .commit,
+            record.plan.faults.isEmpty
+        else { return nil }
+        return "no node crashed, so this run says nothing about atomicity after a crash; try '1s kill all for 1s'"
+    }
+
     /// On sockets, only `power-off` takes away what a node hadn't synced.
     private static func note(onUnsyncedDataIn record: TrialRecord) -> String? {
         guard record.verdict.isCorrect, !record.plan.runsInSimulator, record.storage != .memory else { return nil }
@@ -154,7 +163,7 @@ package enum Assessment {
             guard mostNodesWithoutPower(under: faults) < record.plan.nodes else {
                 let isTorn = faults.contains { $0.powerLoss == .torn }
                 return isTorn
-                    ? nil : "each sync reached the disk whole; '1s power-off all torn for 1s' tears writes"
+                    ? nil : "torn writes weren't tested; try '1s power-off all torn for 1s'"
             }
             return "the nodes that kept power can make up for missing syncs; '1s power-off all for 1s' tests those"
         }

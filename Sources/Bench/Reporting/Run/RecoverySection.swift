@@ -58,8 +58,8 @@ enum RecoverySection {
         }
         guard !clauses.isEmpty else { return [] }
         let text =
-            "A lock had two holders \(Array(clauses.prefix(mostNamed)).listed()). The first holder's lease or connection had "
-            + "ended, so no promise was broken."
+            "A lock had two holders \(Array(clauses.prefix(mostNamed)).listed()). Its promise allows that once the first "
+            + "holder's lease or connection has ended. Only fencing tokens protect your data then."
         return [Sentence(topic: "Locks", text: text)]
     }
 

@@ -65,6 +65,6 @@ public enum AtomicityChecker {
         let after = final.reduce(0, &+)
         if before == after { return .correct }
         return .violated(
-            Counterexample(summary: "conservation: \(before) at the start, \(after) at the end"))
+            Counterexample(summary: "conservation: the accounts held \(before) before the load, and \(after) after it"))
     }
 }
