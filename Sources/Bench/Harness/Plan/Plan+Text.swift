@@ -32,7 +32,7 @@ extension Plan {
     private var wordsOfLaterTests: String {
         if testsLocksLater { return ", and more to wait out a lease" + wordsOfRepeat }
         let testsRecovery = !hasFurtherLosses && trials.contains { $0.isFromFile && !$0.faults.isEmpty }
-        return testsRecovery ? ", and more to test the recovery" : ""
+        return testsRecovery ? ", and up to a few minutes to test the recovery" : ""
     }
 
     private var wordsOfRepeat: String {

@@ -24,6 +24,9 @@ extension ClusterTrial {
         let check = DrillCheck(of: first.measured.plan, environment)
         let interruption = environment.interruption
         var sickness = check?.lastingFailure()
+        let progress = TrialProgress(task: "repeating the faults", after: first.draft.allOperations)
+        environment.live?.begin { progress }
+        defer { environment.live?.end() }
         var notice: String?
         var withBusyHolders = 0
         var startOfKind = MonotonicClock.now()

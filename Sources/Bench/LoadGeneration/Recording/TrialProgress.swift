@@ -1,3 +1,5 @@
+import Records
+
 /// The progress of a trial, and its results so far.
 package struct TrialProgress: Sendable, Hashable {
     /// The part of a trial that is under way.
@@ -22,4 +24,14 @@ package struct TrialProgress: Sendable, Hashable {
     /// The 99th percentile of the last second's latencies, in nanoseconds.
     package var p99Nanoseconds: UInt64?
     package var fault: String?
+    /// What it does after its window, if that has a name.
+    package var task: String?
+}
+
+extension TrialProgress {
+    /// - Parameter window: the operations of the window, which has ended.
+    package init(task: String, after window: OperationRecord) {
+        self.init(stage: .judging, completed: window.completed, errors: window.errorCount)
+        self.task = task
+    }
 }

@@ -43,7 +43,7 @@ enum LiveText {
                     Part(text: "\(seconds(progress.elapsedNanoseconds))/\(seconds(window)) s", rank: 4))
             } else {
                 let test = moment.trial.family == .locks ? "testing recovery and leases" : "testing recovery"
-                let stage = isOpenEnded ? test : progress.stage.rawValue
+                let stage = isOpenEnded ? progress.task ?? test : progress.stage.rawValue
                 let time = moment.elapsedNanoseconds / 1_000_000_000
                 parts.append(Part(text: "\(stage), \(time) s so far", rank: isOpenEnded ? 0 : 2))
             }
@@ -55,7 +55,7 @@ enum LiveText {
         if moment.rivals > 0 { parts.append(Part(text: "in turns with \(moment.rivals) more", rank: 2)) }
         if let left = moment.leftNanoseconds, !isOpenEnded, left > 0 || !moment.isOverdue {
             let time = Quantity.describe(nanoseconds: rounded(left))
-            parts.append(Part(text: "\(moment.isOverdue ? "at least " : "")\(time) left", rank: 1))
+            parts.append(Part(text: "\(moment.isOverdue || strikesOwnSystem ? "at least " : "")\(time) left", rank: 1))
         }
         return fitted(place(moment), subject(moment.trial), parts, width: width)
     }
