@@ -43,8 +43,8 @@ public struct DeploymentAbilities {
     package var withholdSyncs: ((_ members: [NodeID], PowerStakes) throws -> Void)?
     /// The role of a loss of power of all members that could test what the earlier ones have left open; nil if none can.
     package var nextLoss: (() -> LossRole?)?
-    /// Holds one of the members between two steps of a request, for its kill. Nil if their calls can't be seen.
-    package var aimCrash: ((_ members: [NodeID]) -> CrashTarget)?
+    /// Holds one of the members between two steps of its work, for its kill. Nil if their calls can't be seen.
+    package var aimCrash: ((_ members: [NodeID], _ inRecovery: Bool) -> CrashTarget)?
     /// Is called just before a user's command starts.
     package var expectCommand: (() -> Void)?
     /// The words that run a command where it reaches the members, if they have a network of their own.

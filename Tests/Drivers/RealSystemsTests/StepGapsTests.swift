@@ -39,6 +39,29 @@ struct StepGapsTests {
         #expect(places == [0, 1, 2])
     }
 
+    @Test("the steps of a checkpoint are rare, and those of each request aren't")
+    func checkpoint() {
+        var gaps = StepGaps(tellsMembersApart: false)
+        let requests = Array(repeatElement([StepGaps.Step.file("/log"), .answer], count: 200).joined())
+        for step in requests { _ = gaps.gap(before: step, of: 1, in: 0) }
+        let rare = (requests + [.file("/snapshot"), .name, .truncation, .answer]).filter { step in
+            gaps.gap(before: step, of: 1, in: 0).flatMap { gaps.takeCrash(in: $0, .rare) } != nil
+        }
+        #expect(rare == [.file("/snapshot"), .name, .truncation])
+    }
+
+    @Test("the first request after a start is no part of the recovery")
+    func recovery() {
+        var gaps = StepGaps(tellsMembersApart: false)
+        let request: [StepGaps.Step] = [.truncation, .answer]
+        for step in request + request { _ = gaps.gap(before: step, of: 1, in: 0) }
+        gaps.noteStart(of: 0)
+        let aimed = [(2, StepGaps.Step.name), (3, .truncation)].filter { thread, step in
+            gaps.gap(before: step, of: thread, in: 0).flatMap { gaps.takeCrash(in: $0, .ofRecovery) } != nil
+        }
+        #expect(aimed.map(\.1) == [.name])
+    }
+
     @Test("members count apart if they have roles", arguments: [false, true])
     func members(haveRoles: Bool) {
         var gaps = StepGaps(tellsMembersApart: haveRoles)

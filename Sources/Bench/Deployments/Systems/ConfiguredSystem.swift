@@ -10,6 +10,8 @@ package protocol ConfiguredSystem: Sendable {
     var startNote: String? { get }
     /// The writes that a loss of power should test besides those of the default mix; nil for none.
     var extraWrites: [ExtraWrite]? { get }
+    /// The time that the user allows for a node's start; nil if the user can't say.
+    var startNanoseconds: UInt64? { get }
 
     func hasLeader(among members: Int) -> Bool
     func objection(to plan: PlannedTrial) -> String?
@@ -20,6 +22,7 @@ package protocol ConfiguredSystem: Sendable {
 
 extension ConfiguredSystem {
     package var extraWrites: [ExtraWrite]? { nil }
+    package var startNanoseconds: UInt64? { nil }
 }
 
 /// A system that a user's package adds to the catalogue.

@@ -44,12 +44,13 @@ extension ClusterTrial {
 
     private func noteCrashSeries(after schedule: FaultSchedule) {
         seen.measured.plan.faults = Array(plan.faults.prefix(schedule.records.count))
-        let untested = "a crash between any two steps of a request, because "
+        let untested = "a crash between any two steps, because "
         if deployment.abilities.aimCrash == nil {
             untestedSteps =
                 untested + "that needs a seccomp filter, and 'watch-connections' is off or the kernel has none"
         } else if schedule.mayHaveMissedSteps, plan.crashSeries?.faultsPerRound != plan.faults.count {
-            untestedSteps = untested + "a request has more steps than there was time for"
+            untestedSteps =
+                untested + "some steps were left when the series had reached its time or its number of crashes"
         }
     }
 

@@ -70,17 +70,22 @@ extension ClusterTrial {
         var seen = first
         seen.quietRepeat = QuietObservation(faults: first.quietRepeat?.faults ?? [], gap: "the load didn't begin")
         do {
-            let trial = try ClusterTrial(system, quiet.plan, own)
+            var plan = quiet.plan
+            // Each wait for a restarted node gets a quarter of the window.
+            plan.windowNanoseconds += 4 * (system.outside?.startNanoseconds ?? 0)
+            let trial = try ClusterTrial(system, plan, own)
             defer { trial.stop() }
             let users = QuietUsers(quiet, after: first, of: trial.load, on: trial.deployment, environment.interruption)
             trial.quietUsers = quiet.isUnderLoad ? nil : users
             if quiet.plan.isDrill { try trial.refuseAbsences(seenBy: users.probe) }
             if quiet.plan.hasBusyHolders { trial.setHolders(.sparesStarted) }
-            if try trial.take(LoadTurn(whole: quiet.plan)) {
+            if try trial.take(LoadTurn(whole: plan)) {
                 let repetition = trial.finish()
                 seen.add(quietRepeat: repetition, disturbance: trial.quietUsers?.disturbance)
                 if quiet.isUnderLoad { seen.add(doubtsOfLoadedRepeat: repetition) }
-                if let steps = trial.untestedSteps { seen.note(untested: steps) }
+                if let steps = trial.untestedSteps, Assessment.record(of: seen).verdict.isCorrect {
+                    seen.note(untested: steps)
+                }
                 seen.evidence = trial.keepEvidence(of: seen)
             }
         } catch {

@@ -65,7 +65,9 @@ struct DeployedTarget: FaultTarget {
     func takesConnections(_ node: Int) -> Bool { deployment.abilities.takesConnections?(node) ?? true }
 
     func prepare(forFault number: Int) { stake(number) }
-    func aimCrash(at nodes: [NodeID]) -> CrashTarget { deployment.abilities.aimCrash?(nodes) ?? .none }
+    func aimCrash(at nodes: [NodeID], inRecovery: Bool) -> CrashTarget {
+        deployment.abilities.aimCrash?(nodes, inRecovery) ?? .none
+    }
     func state(of node: Int) -> NodeState? { nil }
 
     func leader(among nodes: [Int]) -> NodeID? { deployment.leader(among: nodes) }

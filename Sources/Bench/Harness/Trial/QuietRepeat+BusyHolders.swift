@@ -23,7 +23,7 @@ extension QuietRepeat {
         busy.plan.hasBusyHolders = true
         guard !isSearch, !trial.isDrill else { return [busy] }
         // A library's own steps can't be aimed at, so some crashes come by the clock.
-        guard let aimed = busy.series(), let timed = busy.series(isAimed: false) else {
+        guard let aimed = busy.series(), let timed = busy.series(aimedAt: nil) else {
             return (0..<mostWithBusyHolders).map { $0.isMultiple(of: 2) ? busy : busy.aimedOnce }
         }
         return [busy, aimed, timed]

@@ -10,8 +10,10 @@ extension QuietRepeat {
     /// The same crash again as soon as it has ended. Nil unless the faults only kill the same nodes together and
     /// restart them, since a system may not tolerate other overlaps.
     ///
-    /// - Parameter leastRounds: nil for the usual number.
-    func series(leastRounds: Int? = nil, isAimed: Bool = true) -> QuietRepeat? {
+    /// - Parameters:
+    ///   - leastRounds: nil for the usual number.
+    ///   - focus: nil for kills by the clock.
+    func series(leastRounds: Int? = nil, aimedAt focus: CrashSeries.Focus? = .all) -> QuietRepeat? {
         let kills = plan.faults.prefix { $0.form?.isPlainKill == true }
         let restarts = plan.faults.dropFirst(kills.count)
         guard !kills.isEmpty, restarts.count == kills.count, restarts.allSatisfy({ $0.form?.isRestart == true }),
@@ -21,19 +23,22 @@ extension QuietRepeat {
         var round = plan.faults
         // The other nodes serve before these are back.
         round[0].cue = FaultCue(kills.count == plan.nodes ? .served : .up, plus: .milliseconds(150))
-        return repeating(round, leastRounds: leastRounds, isAimed: isAimed)
+        return repeating(round, leastRounds: leastRounds, aimedAt: focus)
     }
 
     /// The same repeat with these faults several times. Aimed kills go on for as long as they find further steps.
-    func repeating(_ round: [TimedFault], leastRounds: Int? = nil, isAimed: Bool = true) -> QuietRepeat {
+    func repeating(_ round: [TimedFault], leastRounds: Int? = nil, aimedAt focus: CrashSeries.Focus? = .all)
+        -> QuietRepeat
+    {
         let downtime = max(1, round[round.count - 1].afterNanoseconds - round[0].afterNanoseconds)
         func rounds(within bounds: (count: ClosedRange<UInt64>, downtime: UInt64)) -> Int {
             Int(min(max(bounds.count.lowerBound, bounds.downtime / downtime), bounds.count.upperBound))
         }
         var series = self
         var count = rounds(within: Self.usualRounds)
-        if isAimed, round.contains(where: { $0.form?.isPlainKill == true }) {
-            series.plan.crashSeries = CrashSeries(faultsPerRound: round.count, leastRounds: leastRounds ?? count)
+        if let focus, round.contains(where: { $0.form?.isPlainKill == true }) {
+            series.plan.crashSeries = CrashSeries(
+                faultsPerRound: round.count, leastRounds: leastRounds ?? count, focus: focus)
             count = rounds(within: Self.aimedRounds)
         }
         series.plan.faults = Self.cued(Array(repeatElement(round, count: count).joined()))
@@ -44,7 +49,7 @@ extension QuietRepeat {
     var aimedOnce: QuietRepeat {
         var aimed = self
         if plan.faults.contains(where: { $0.form?.isPlainKill == true }) {
-            aimed.plan.crashSeries = CrashSeries(faultsPerRound: plan.faults.count, leastRounds: 1)
+            aimed.plan.crashSeries = CrashSeries(faultsPerRound: plan.faults.count, leastRounds: 1, focus: .requests)
         }
         return aimed
     }

@@ -18,10 +18,17 @@ extension QuietRepeat {
         loaded.isUnderLoad = true
         loaded.plan.faults = cued(crash)
         loaded.plan.workload = trial.workload
-        loaded.plan.workload.mix = mostlyReads(in: trial) ?? trial.workload.mix
-        // A compaction may need the user's volume of writes.
-        if trial.arrival == .closed(thinkNanoseconds: 0) { loaded.plan.arrival = trial.arrival }
-        return loaded.series(leastRounds: 1).map { [$0] } ?? []
+        var reading = loaded
+        reading.plan.workload.mix = mostlyReads(in: trial) ?? trial.workload.mix
+        // A checkpoint may need the user's volume of writes.
+        if trial.isSteadyLoad, trial.population == nil {
+            loaded.plan.arrival = trial.arrival
+            loaded.plan.inFlight = trial.inFlight
+        }
+        let series = [
+            reading.series(leastRounds: 1, aimedAt: .requests), loaded.series(leastRounds: 1, aimedAt: .rareWork),
+        ]
+        return series.compactMap(\.self)
     }
 
     /// The most nodes that were killed together, and their restart; nil if none came back.

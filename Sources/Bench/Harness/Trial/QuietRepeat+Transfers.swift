@@ -34,8 +34,8 @@ extension Observations {
         let doubts = verdicts.filter { !$0.verdict.isCorrect && !$0.verdict.isViolated }
         if let refusals = doubts.first(where: { $0.property == "true-refusals" }) {
             quietRepeat?.gap = refusals.verdict.reason
-        } else if let reason = doubts.first?.verdict.reason {
-            note(untested: "a series of faults, because \(reason)")
+        } else if let doubt = doubts.first, let reason = doubt.verdict.reason {
+            note(untested: "\(doubt.property) under repeated faults, because \(reason)")
         }
     }
 }

@@ -71,7 +71,7 @@ struct QuietRepeat {
 
     var notice: String {
         let faults = plan.isDrill ? "your commands" : plan.hasCommands ? "the faults and your commands" : "the faults"
-        if isUnderLoad { return "note: a fault meets a half-done write only by chance, so the faults are repeated" }
+        if isUnderLoad { return "note: one fault rarely meets a half-done write, so fresh nodes get more (1 to 2 min)" }
         guard !plan.hasBusyHolders else {
             return "note: a request that is cut short may leave a lock without its lease, so \(faults) are repeated"
         }

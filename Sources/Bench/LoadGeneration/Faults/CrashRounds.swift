@@ -1,26 +1,39 @@
 import Records
 
-/// Follows a ``CrashSeries``, and tells after which round it ends.
+/// Follows a ``CrashSeries``, and tells what comes after each round.
 struct CrashRounds {
+    enum Sequel {
+        case round
+        /// The next round comes at once if a node is at an untested step of its recovery. If not, the series ends.
+        case recovery
+        case end
+    }
+
+    private static let mostInRecoveries = 8
+
     private let series: CrashSeries
     private var rounds = 0
+    private var inRecoveries = 0
     private var bestOfRound = CrashTarget.none
-    /// Whether the latest whole round has still found a new step, so that there may be more.
+    /// Whether the latest round before those in a recovery has still found a new step, so that there may be more.
     private(set) var mayHaveMissedSteps = false
 
     init(_ series: CrashSeries) { self.series = series }
 
     mutating func note(_ target: CrashTarget) { bestOfRound = max(bestOfRound, target) }
 
-    /// Returns whether the series ends after so many faults.
+    /// Nil within a round.
     ///
-    /// - Parameter elapsed: the time since it began.
-    mutating func ends(afterFaults count: Int, elapsed: UInt64) -> Bool {
-        guard count == (rounds + 1) * series.faultsPerRound else { return false }
+    /// - Parameter elapsed: the time since the series began.
+    mutating func sequel(afterFaults count: Int, elapsed: UInt64) -> Sequel? {
+        guard count == (rounds + 1) * series.faultsPerRound else { return nil }
         let best = bestOfRound
         rounds += 1
         bestOfRound = .none
         mayHaveMissedSteps = best == .newStep
-        return rounds >= series.leastRounds && (best == .none || elapsed > CrashSeries.longestNanoseconds)
+        guard elapsed <= CrashSeries.longestNanoseconds else { return .end }
+        guard inRecoveries > 0 || (rounds >= series.leastRounds && best == .none) else { return .round }
+        inRecoveries += 1
+        return series.focus == .requests || inRecoveries > Self.mostInRecoveries ? .end : .recovery
     }
 }

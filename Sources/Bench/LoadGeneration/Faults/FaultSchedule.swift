@@ -48,6 +48,8 @@ package struct FaultSchedule {
     private var lengths = FaultLengths()
     /// Nil unless the kills are aimed.
     private var crashes: CrashRounds?
+    /// Whether a node waits in its recovery for the next fault.
+    private var isAimedAtRecovery = false
     /// The latest fault, and the node that led then.
     private var latest: (fault: TimedFault, leader: NodeID?)?
     /// The client that the last `pause holder` has paused.
@@ -141,15 +143,16 @@ package struct FaultSchedule {
             let isFirstOfKills = next.form?.isPlainKill == true && latest?.fault.strikesTogether(with: next) != true
             latest = (next, leader)
             let isNamed = letter.map { give($0, to: leader, target) } ?? true
-            if isFirstOfKills { aimCrash(letters.numbered(text), leader: leader, target) }
+            if isFirstOfKills, !isAimedAtRecovery { aimCrash(letters.numbered(text), leader: leader, target) }
             let record = inject(letters.numbered(text), leader: leader, continuesLoss: continuesLoss, target)
+            isAimedAtRecovery = false
             records.append(record)
             endWait(lacksLeader: !isNamed, target)
             // A node loses power only at the end of that fault's work.
             let since = next.form?.powerLoss == nil ? record.afterNanoseconds : target.now &- start
             if record.failure == nil { lengths.note(next, at: heldSince ?? since) }
             pollDeaths(target)
-            if crashes?.ends(afterFaults: records.count, elapsed: target.now &- start) == true { left = [] }
+            endRoundOfCrashes(target)
         }
         guard followsEvents, left.isEmpty, isDue(target) else { return }
         if active.resolver.roles.hasLeader { _ = cues.leader(among: active.running(in: target), target) }
@@ -159,8 +162,29 @@ package struct FaultSchedule {
     private mutating func aimCrash(_ text: String, leader: NodeID?, _ target: any FaultTarget) {
         // A kill that finds no node is missed when it is injected.
         guard crashes != nil, let kill = try? active.resolver.resolve(text, leader: leader) else { return }
-        let point = target.aimCrash(at: kill.fault.nodes + companions(of: kill))
+        let point = target.aimCrash(at: kill.fault.nodes + companions(of: kill), inRecovery: false)
         crashes?.note(point)
+    }
+
+    private mutating func endRoundOfCrashes(_ target: any FaultTarget) {
+        switch crashes?.sequel(afterFaults: records.count, elapsed: target.now &- start) {
+        case .round, nil: break
+        case .recovery where holdsRecovery(target):
+            left[left.startIndex].cue = .atOnce
+            isAimedAtRecovery = true
+        case .recovery, .end: left = []
+        }
+    }
+
+    /// Holds a node in its recovery, if it has just been restarted and the next faults kill it.
+    private func holdsRecovery(_ target: any FaultTarget) -> Bool {
+        let kills = left.prefix { $0.form?.isPlainKill == true }
+        guard let first = kills.first, let last = records.last?.form, last.isRestart,
+            kills.allSatisfy({ $0.strikesTogether(with: first) && FaultResolver.roles(in: $0.text).isEmpty }),
+            first.cue?.leaderLetter == nil
+        else { return false }
+        let nodes = kills.compactMap { $0.form?.killedNode }
+        return last.nodes.allSatisfy(nodes.contains) && target.aimCrash(at: nodes, inRecovery: true) != .none
     }
 
     /// The window's end must not spare some nodes of a fault that has struck others.

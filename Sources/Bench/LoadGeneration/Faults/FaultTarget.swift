@@ -28,8 +28,8 @@ package protocol FaultTarget {
     func progress(of nodes: [Int], until deadline: UInt64) -> [(node: Int, applied: UInt64?)]?
     /// Is called just before a fault that may make servers lose state, with its position in the plan.
     func prepare(forFault number: Int)
-    /// Waits until one of the nodes is between two steps of a request, and keeps it there until its kill.
-    func aimCrash(at nodes: [NodeID]) -> CrashTarget
+    /// Waits until one of the nodes is between two steps of its work, and keeps it there until its kill.
+    func aimCrash(at nodes: [NodeID], inRecovery: Bool) -> CrashTarget
     /// Applies a fault to nodes and clients.
     func apply(_ fault: Fault) throws
     /// Applies a `power-off`, which has a position in the plan. The other nodes lose power at the same moment, by the next faults.
@@ -54,7 +54,7 @@ extension FaultTarget {
 
     package func prepare(forFault number: Int) {}
 
-    package func aimCrash(at nodes: [NodeID]) -> CrashTarget { .none }
+    package func aimCrash(at nodes: [NodeID], inRecovery: Bool) -> CrashTarget { .none }
 
     package func cutPower(_ fault: Fault, number: Int, along others: [NodeID]) throws { try apply(fault) }
 

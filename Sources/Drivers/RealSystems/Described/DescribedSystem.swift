@@ -90,6 +90,7 @@ struct DescribedSystem<ProvidedService: DescribedService>: ConfiguredSystem, Slo
     var lender: (any SweepableSystem)? { setup.lender?.configured }
     var judging: Judging { Judging(ProvidedService.Judge.self, promise) }
     var startNote: String? { nil }
+    var startNanoseconds: UInt64? { setup.file.startNanoseconds }
     var usualMembers: Int { setup.file.nodes }
     var countsElections: Bool { setup.countsElections }
 

@@ -5,9 +5,9 @@ import LoopbackRuntime
 import Measurement
 import Records
 
-/// Holds a member's thread between two steps of a request, so that its kill leaves that request half done.
+/// Holds a member's thread between two steps of its work, so that its kill leaves that work half done.
 ///
-/// A step is a write, a send or a change of a file's name. A kill by the clock would have to hit the microseconds between two.
+/// A kill by the clock would have to hit the microseconds between them.
 final class CrashAim: CallWatcher {
     private struct State {
         var gaps: StepGaps
@@ -17,37 +17,79 @@ final class CrashAim: CallWatcher {
         var held: (call: HeldCall, target: CrashTarget)?
     }
 
-    /// How long each demand lasts before a lower one follows. The last also waits for rare work, such as a compaction.
-    private static let stages: [(demand: StepGaps.Demand, nanoseconds: UInt64)] = [
-        (.betweenFiles, .milliseconds(100)), (.untested, .milliseconds(200)), (.testedOnce, .seconds(2)),
-    ]
+    /// A demand, and how long it lasts before a lower one follows.
+    private typealias Stage = (demand: StepGaps.Demand, nanoseconds: UInt64)
+
+    private static let rareNanoseconds = UInt64.seconds(5)
+    /// How long a start may take, and how long its work may go on when the member takes connections.
+    private static let recoveryNanoseconds = (closed: UInt64.seconds(10), open: UInt64.milliseconds(300))
 
     private let state: Guarded<State>
+    private let stages: [Stage]
     private let clientPorts: [UInt16]
+    private let isCancelled: @Sendable () -> Bool
     /// Whether a long wait has been in vain. The later ones are then short.
     private let hasWaitedInVain = Guarded(false)
 
-    /// - Parameter haveRoles: whether members run different code, as a coordinator and its participants do.
-    init(clientPorts: [UInt16], haveRoles: Bool) {
-        self.clientPorts = clientPorts
-        state = Guarded(State(gaps: StepGaps(tellsMembersApart: haveRoles)))
+    /// Nil unless the plan's kills are aimed.
+    init?(_ plan: PlannedTrial, in layout: Layout, isCancelled: @escaping @Sendable () -> Bool) {
+        guard let focus = plan.crashSeries?.focus else { return nil }
+        let first: [Stage] = [(.betweenFiles, .milliseconds(100)), (.untested, .milliseconds(200))]
+        stages =
+            switch focus {
+            case .all: first + [(.testedOnce, Self.rareNanoseconds)]
+            case .requests: first + [(.testedOnce, .seconds(2))]
+            case .rareWork: [(.rare, Self.rareNanoseconds)]
+            }
+        clientPorts = layout.ports.map { $0.first ?? 0 }
+        self.isCancelled = isCancelled
+        // A coordinator runs other code than its participants.
+        state = Guarded(State(gaps: StepGaps(tellsMembersApart: plan.family == .commit)))
     }
 
-    var watchedCalls: UInt32 { CSECCOMP_REQUESTS }
+    var watchedCalls: UInt32 { CSECCOMP_REQUESTS | CSECCOMP_DURABILITY }
 
     /// Waits until one of the members is in a gap that needs a crash. Its call stays held until ``release()``.
-    func aim(at members: [Int], isCancelled: @escaping @Sendable () -> Bool) -> CrashTarget {
-        release()
-        state.update { $0.members = members }
-        for stage in Self.stages {
+    func aim(at members: [Int]) -> CrashTarget {
+        arm(members, stages[0].demand)
+        for stage in stages {
             state.update { $0.demand = stage.demand }
-            let time = hasWaitedInVain.value ? stage.nanoseconds / 20 : stage.nanoseconds
-            let patience = Patience(nanoseconds: time, isCancelled: isCancelled)
-            while heldTarget == nil, !patience.isOver { Pause.milliseconds(1) }
+            awaitHold(for: hasWaitedInVain.value ? stage.nanoseconds / 20 : stage.nanoseconds)
         }
+        let target = disarm()
+        hasWaitedInVain.set(target == .none)
+        return target
+    }
+
+    /// The same for members that have just been started.
+    func aimAtRecovery(of members: [Int], areOpen: () -> Bool) -> CrashTarget {
+        arm(members, .ofRecovery)
+        let patience = Patience(nanoseconds: Self.recoveryNanoseconds.closed, isCancelled: isCancelled)
+        while heldTarget == nil, !patience.isOver, !areOpen() { awaitHold(for: .milliseconds(20)) }
+        awaitHold(for: Self.recoveryNanoseconds.open)
+        return disarm()
+    }
+
+    private func arm(_ members: [Int], _ demand: StepGaps.Demand) {
+        release()
+        state.update {
+            $0.members = members
+            $0.demand = demand
+        }
+    }
+
+    private func awaitHold(for nanoseconds: UInt64) {
+        let patience = Patience(nanoseconds: nanoseconds, isCancelled: isCancelled)
+        while heldTarget == nil, !patience.isOver { Pause.milliseconds(1) }
+    }
+
+    private func disarm() -> CrashTarget {
         state.update { $0.members = [] }
-        hasWaitedInVain.set(heldTarget == nil)
         return heldTarget ?? .none
+    }
+
+    func noteStart(of member: Int) {
+        state.update { $0.gaps.noteStart(of: member) }
     }
 
     func release() {
@@ -71,7 +113,8 @@ final class CrashAim: CallWatcher {
     }
 
     private func step(of call: HeldCall) -> StepGaps.Step? {
-        switch call.writeTarget {
+        if call.facts.kind == CSECCOMP_TRUNCATE || (call.openFlags ?? 0) & O_TRUNC != 0 { return .truncation }
+        return switch call.writeTarget {
         case .file(let path): .file(path)
         case .name: .name
         case .connection(let link): isToClient(call) ? .answer : .message(link)

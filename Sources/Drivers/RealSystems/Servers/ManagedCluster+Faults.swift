@@ -79,7 +79,9 @@ extension ManagedCluster {
             try cutPower(of: Int(node.rawValue), isTorn: fault.powerLoss == .torn)
         case .client: break
         case .wipe(let node): try wipe(Int(node.rawValue))
-        case .restart(let node): try restart(Int(node.rawValue))
+        case .restart(let node):
+            crashAim?.noteStart(of: Int(node.rawValue))
+            try restart(Int(node.rawValue))
         case .pause(let node):
             try pause(Int(node.rawValue))
             members.with { $0[Int(node.rawValue)].isPaused = true }

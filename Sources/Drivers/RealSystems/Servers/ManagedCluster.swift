@@ -124,9 +124,7 @@ final class ManagedCluster: MemberProcesses {
             links = network ?? relay
         }
         power = plan.losesPower ? try PowerSupply(plan) : nil
-        crashAim =
-            plan.crashSeries != nil && product.watchesConnections
-            ? CrashAim(clientPorts: layout.ports.map { $0.first ?? 0 }, haveRoles: plan.family == .commit) : nil
+        crashAim = product.watchesConnections ? CrashAim(plan, in: layout, isCancelled: isCancelled) : nil
         let watchers: [(any CallWatcher)?] = [
             power, brake, crashAim, product.watchesConnections && layout.isRelayed ? relay : nil,
         ]

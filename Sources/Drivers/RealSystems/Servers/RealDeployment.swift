@@ -190,7 +190,11 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
             abilities.takesConnections = managed.takesConnections
             abilities.withholdSyncs = { try managed.withholdSyncs(of: $0.map { Int($0.rawValue) }, $1) }
             if let aim = managed.crashAim {
-                abilities.aimCrash = { aim.aim(at: $0.map { Int($0.rawValue) }, isCancelled: managed.isCancelled) }
+                abilities.aimCrash = { nodes, inRecovery in
+                    let members = nodes.map { Int($0.rawValue) }
+                    guard inRecovery else { return aim.aim(at: members) }
+                    return aim.aimAtRecovery(of: members) { members.allSatisfy(managed.takesConnections) }
+                }
             }
             // A restart could hide that a node hasn't come back.
             abilities.nextLoss = { [self] in

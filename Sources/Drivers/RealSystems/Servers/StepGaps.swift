@@ -6,17 +6,26 @@ struct StepGaps: Sendable {
         case file(String)
         /// A file is renamed, linked or removed.
         case name
+        case truncation
         /// A send to anything but a client, with the name of its socket.
         case message(String)
         case answer
     }
 
-    struct Gap: Hashable {
-        fileprivate var member: Int?
-        fileprivate var after: Label
-        fileprivate var before: Label
+    fileprivate struct Gap: Hashable {
+        var member: Int?
+        var after: Label
+        var before: Label
         /// How many steps in a row have had the same target. A long run keeps only whether that is odd.
-        fileprivate var repeats: Int
+        var repeats: Int
+
+        var hasName: Bool { after != after.withoutName || before != before.withoutName }
+    }
+
+    /// A gap at one of its occurrences.
+    struct Sighting: Equatable {
+        fileprivate let gap: Gap
+        fileprivate let isRare: Bool
     }
 
     /// What a gap must be to get the next crash.
@@ -26,12 +35,16 @@ struct StepGaps: Sendable {
         case untested
         /// A second crash makes up for one that a later write has hidden.
         case testedOnce
+        /// Untested, before a change on the disk, and a small share of all gaps.
+        case rare
+        /// Untested, before a change on the disk, and never seen at a member that serves.
+        case ofRecovery
     }
 
     fileprivate enum Label: Hashable {
         /// Nil stands for any file.
         case file(String?)
-        case name, message, answer
+        case name, truncation, message, answer
 
         var isOnDisk: Bool { self != .message && self != .answer }
 
@@ -41,6 +54,7 @@ struct StepGaps: Sendable {
             switch step {
             case .file(let path): self = .file(FollowedWrite.File(path, of: 0).name)
             case .name: self = .name
+            case .truncation: self = .truncation
             case .message: self = .message
             case .answer: self = .answer
             }
@@ -49,40 +63,56 @@ struct StepGaps: Sendable {
 
     private static let mostEntries = 4_096
     private static let longestRun = 4
+    private static let stepsPerRareGap = 100
 
     private let tellsMembersApart: Bool
     private var latest: [UInt32: (step: Step, repeats: Int)] = [:]
-    private var seen: Set<Gap> = []
+    private var sightings: [Gap: Int] = [:]
+    private var steps = 0
+    /// The members that have answered a client since their start, and the gaps that they have had since.
+    private var serving: Set<Int> = []
+    private var ofService: Set<Gap> = []
     private var crashes: [Gap: Int] = [:]
 
     init(tellsMembersApart: Bool) { self.tellsMembersApart = tellsMembersApart }
 
+    mutating func noteStart(of member: Int) { serving.remove(member) }
+
     /// Takes a thread's next step. Returns nil between two answers, where nothing can be half done.
-    mutating func gap(before step: Step, of thread: UInt32, in member: Int) -> Gap? {
+    mutating func gap(before step: Step, of thread: UInt32, in member: Int) -> Sighting? {
         let earlier = latest[thread] ?? (.answer, 0)
         var repeats = step == earlier.step ? earlier.repeats + 1 : 0
         if repeats == Self.longestRun { repeats -= 2 }
         if latest.count == Self.mostEntries { latest = [:] }
         latest[thread] = (step, repeats)
+        steps += 1
+        if step == .answer { serving.insert(member) }
         guard step != .answer || earlier.step != .answer else { return nil }
         var gap = Gap(
             member: tellsMembersApart ? member : nil, after: Label(earlier.step), before: Label(step), repeats: repeats)
-        guard !seen.contains(gap) else { return gap }
-        if seen.count < Self.mostEntries { seen.insert(gap) }
-        // Temporary files with random names would each seem to need a crash.
-        gap.after = gap.after.withoutName
-        gap.before = gap.before.withoutName
-        return gap
+        if sightings[gap] == nil, gap.hasName {
+            if sightings.count < Self.mostEntries { sightings[gap] = 1 }
+            // Temporary files with random names would each seem to need a crash.
+            gap.after = gap.after.withoutName
+            gap.before = gap.before.withoutName
+        }
+        let count = sightings[gap, default: 0] + 1
+        sightings[gap] = count
+        if serving.contains(member) { ofService.insert(gap) }
+        return Sighting(gap: gap, isRare: count * Self.stepsPerRareGap < steps)
     }
 
     /// Counts a crash in a gap. Returns nil, and counts none, unless the gap meets the demand.
-    mutating func takeCrash(in gap: Gap, _ demand: Demand) -> CrashTarget? {
+    mutating func takeCrash(in sighting: Sighting, _ demand: Demand) -> CrashTarget? {
+        let gap = sighting.gap
         let earlier = crashes[gap, default: 0]
         let isWanted =
             switch demand {
             case .betweenFiles: earlier == 0 && gap.after.isOnDisk && gap.before.isOnDisk && gap.repeats == 0
             case .untested: earlier == 0
             case .testedOnce: earlier <= 1
+            case .rare: earlier == 0 && gap.before.isOnDisk && sighting.isRare
+            case .ofRecovery: earlier == 0 && gap.before.isOnDisk && !ofService.contains(gap)
             }
         guard isWanted else { return nil }
         crashes[gap] = earlier + 1

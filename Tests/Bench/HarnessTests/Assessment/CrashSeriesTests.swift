@@ -7,19 +7,29 @@ import Testing
 
 @Suite("A series of aimed crashes")
 struct CrashSeriesTests {
-    @Test(
-        "it ends after its least rounds, when a round finds no step or its time is up",
-        arguments: [
-            ([CrashTarget.none, .none, .none], 1, 2, false), ([.newStep, .testedStep, .newStep, .none], 1, 4, false),
-            ([.newStep, .newStep, .newStep], 20, 3, true),
-        ])
-    func end(targets: [CrashTarget], seconds: UInt64, rounds: Int, mayHaveMissedSteps: Bool) {
-        var crashes = CrashRounds(CrashSeries(faultsPerRound: 2, leastRounds: 2))
-        let last = (1...2 * targets.count).first { count in
+    private func sequels(to targets: [CrashTarget], secondsEach: UInt64 = 1, focus: CrashSeries.Focus = .all)
+        -> (all: [CrashRounds.Sequel], mayHaveMissedSteps: Bool)
+    {
+        var crashes = CrashRounds(CrashSeries(faultsPerRound: 2, leastRounds: 2, focus: focus))
+        let all = (1...2 * targets.count).compactMap { count in
             if !count.isMultiple(of: 2) { crashes.note(targets[count / 2]) }
-            return crashes.ends(afterFaults: count, elapsed: .seconds(seconds * UInt64(count / 2)))
+            return crashes.sequel(afterFaults: count, elapsed: .seconds(secondsEach * UInt64(count / 2)))
         }
-        #expect(last == 2 * rounds && crashes.mayHaveMissedSteps == mayHaveMissedSteps)
+        return (all, crashes.mayHaveMissedSteps)
+    }
+
+    @Test("it turns to the recovery after its least rounds, when a round finds no step")
+    func recovery() {
+        #expect(sequels(to: [.none, .none]).all == [.round, .recovery])
+        #expect(sequels(to: [.newStep, .testedStep, .none], focus: .requests).all == [.round, .round, .end])
+        let whole = sequels(to: Array(repeating: .none, count: 10))
+        #expect(whole.all == [.round] + Array(repeating: .recovery, count: 8) + [.end] && !whole.mayHaveMissedSteps)
+    }
+
+    @Test("a slow restart ends it even before its least rounds, with steps left")
+    func timeLimit() {
+        let slow = sequels(to: [.newStep], secondsEach: 50)
+        #expect(slow.all == [.end] && slow.mayHaveMissedSteps)
     }
 
     @Test(

@@ -112,7 +112,8 @@ struct QuietRepeatTests {
         seen.add(doubtsOfLoadedRepeat: other)
         let record = Assessment.record(of: seen)
         #expect(record.verdict.isCorrect == (property == "atomic"))
-        #expect(record.verdict.reason?.hasSuffix("why") ?? (record.untested == "a series of faults, because why"))
+        #expect(
+            record.verdict.reason?.hasSuffix("why") ?? (record.untested == "atomic under repeated faults, because why"))
     }
 
     @Test("a pass names everything that it leaves out")

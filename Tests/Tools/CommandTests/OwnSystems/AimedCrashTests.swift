@@ -20,14 +20,21 @@ struct AimedCrashTests {
         #expect(run.result.status == 4, "\(run.result.testDescription)")
     }
 
-    @Test("a sound store passes, and its crashes end when each step has had two")
+    @Test(
+        "a crash also meets a checkpoint that needs the load's writes, and a recovery", .enabled(if: Tier.isAll),
+        arguments: ["checkpointing", "folding"])
+    func rareWork(way: String) async throws {
+        let run = try await OwnSystem.run(store(way), Self.flags.replacing("--think 50ms", with: "--think 1ms"))
+        #expect(run.result.status == 4, "\(run.result.testDescription)")
+    }
+
+    @Test("a sound store passes, and its crashes end early")
     func soundStore() async throws {
         let run = try await OwnSystem.run(store("renaming"), Self.flags)
         let record = try #require(run.records.first, "\(run.result.testDescription)")
         #expect(record.verdict.isCorrect && record.untested == nil, "\(run.result.testDescription)")
-        // The steps are a write, a rename and an answer. The last crash finds none that is left.
         let crashes = record.laterFaults?.count { $0.fault == "kill 0" } ?? 0
-        #expect((2...2 * 3 + 1).contains(crashes))
+        #expect((3..<24).contains(crashes))
     }
 
     @Test("without the filter, a pass says that no crash was aimed", .enabled(if: Tier.isAll))

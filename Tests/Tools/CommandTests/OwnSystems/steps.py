@@ -3,11 +3,14 @@
 - renaming: a store that writes a new file, and renames it. It is sound.
 - truncating: it empties the key's file before it writes the value.
 - deferring: it answers before it writes.
+- checkpointing: after every 500 writes, it empties all files and writes them again.
+- folding: it does that at each start.
 - leasing: a lock gets its lease from a second write.
 - journal: a bank in two SQLite files, with a rollback journal. It is sound.
 - wal: the same with write-ahead logs, which commit one after the other.
 """
 
+import itertools
 import json
 import os
 import sqlite3
@@ -19,6 +22,7 @@ from pathlib import Path
 way = os.environ["WAY"]
 folder = Path(os.environ["DATA"])
 one_request = threading.Lock()
+writes = itertools.count(1)
 
 
 def read(key):
@@ -26,7 +30,15 @@ def read(key):
     return path.read_text() if path.exists() else None
 
 
+def rewrite_all():
+    values = {path: path.read_text() for path in folder.iterdir()}
+    for path, value in values.items():
+        path.write_text(value)
+
+
 def write(key, value):
+    if way == "checkpointing" and next(writes) % 500 == 0:
+        rewrite_all()
     if way == "truncating":
         (folder / key).write_text(value)
     else:
@@ -116,6 +128,8 @@ class Handler(BaseHTTPRequestHandler):
         self.wfile.flush()
 
 
+if way == "folding":
+    rewrite_all()
 bank = open_bank() if way in ("journal", "wal") else None
 ThreadingHTTPServer.request_queue_size = 256
 ThreadingHTTPServer((os.environ["HOST"], int(os.environ["PORT"])), Handler).serve_forever()
