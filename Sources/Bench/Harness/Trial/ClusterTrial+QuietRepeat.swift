@@ -18,7 +18,8 @@ extension ClusterTrial {
     private static func runRepeats(
         of system: ResolvedSystem, after first: Observations, _ environment: TrialEnvironment
     ) -> Observations {
-        let repeats = QuietRepeat.all(after: first, isSearch: environment.isSearch)
+        let repeats = QuietRepeat.all(
+            after: first, isSearch: environment.isSearch, isBank: system.entry.service.hasSummedWrites)
         var seen = first
         guard !repeats.isEmpty else { return seen }
         let check = DrillCheck(of: first.measured.plan, environment)

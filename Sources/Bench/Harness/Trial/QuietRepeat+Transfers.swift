@@ -6,7 +6,11 @@ extension QuietRepeat {
     /// A trial with so many faults needs no more, unless kills can be aimed.
     private static let enoughFaults = 8
 
-    static func ofTransfers(after seen: Observations) -> [QuietRepeat] {
+    /// Each crash leaves transfers in doubt. The final balances tell them apart only if few share an account.
+    private static let accounts = (busy: 1_024, quiet: 64)
+
+    /// - Parameter isBank: see ``ServiceFacts/hasSummedWrites``.
+    static func ofTransfers(after seen: Observations, isBank: Bool = false) -> [QuietRepeat] {
         let trial = seen.measured.plan
         // Further losses of power follow anyway, and a command may not work twice.
         guard trial.family == .commit, !trial.losesPower, !trial.hasCommands, trial.isSteadyLoad else { return [] }
@@ -20,6 +24,11 @@ extension QuietRepeat {
         loaded.plan.arrival = trial.arrival
         loaded.plan.inFlight = trial.inFlight
         loaded.plan.workload = trial.workload
+        if isBank {
+            let busy = max(trial.workload.keyCount, accounts.busy)
+            loaded.plan.workload.keyCount = busy
+            loaded.plan.workload.quietAccounts = busy..<busy + accounts.quiet
+        }
         return [loaded.repeating(loaded.plan.faults)]
     }
 }

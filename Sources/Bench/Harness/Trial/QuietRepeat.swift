@@ -37,14 +37,19 @@ struct QuietRepeat {
     /// None unless a user's system is about to pass faults.
     ///
     /// - Parameter isSearch: see ``TrialEnvironment/isSearch``. Only every fourth round then has one of each kind.
-    static func all(after seen: Observations, isSearch: Bool) -> [QuietRepeat] {
+    static func all(after seen: Observations, isSearch: Bool, isBank: Bool = false) -> [QuietRepeat] {
         let trial = seen.measured.plan
         guard trial.isFromFile, !trial.lacksQuietDrill, trial.faults.contains(where: \.threatensState) else {
             return []
         }
         var repeats = ofCounter(after: seen, isSearch: isSearch) + ofLeases(after: seen, isSearch: isSearch)
-        if !isSearch { repeats += ofTransfers(after: seen) + ofStore(after: seen) }
-        return !repeats.isEmpty && Assessment.record(of: seen).verdict.isCorrect ? repeats : []
+        if !isSearch { repeats += ofTransfers(after: seen, isBank: isBank) + ofStore(after: seen) }
+        guard !repeats.isEmpty else { return [] }
+        let record = Assessment.record(of: seen)
+        for place in repeats.indices {
+            repeats[place].plan.crashSeries?.operationsOfWindow = record.allOperations.completed
+        }
+        return record.verdict.isCorrect ? repeats : []
     }
 
     private static func ofCounter(after seen: Observations, isSearch: Bool) -> [QuietRepeat] {

@@ -15,6 +15,8 @@ package struct CrashSeries: Sendable, Hashable {
     /// These rounds come even if they find no step.
     package let leastRounds: Int
     package let focus: Focus
+    /// The operations of the trial's own window. Work that came then may need as many again.
+    package var operationsOfWindow: UInt64 = 0
 
     package init(faultsPerRound: Int, leastRounds: Int, focus: Focus = .all) {
         self.faultsPerRound = faultsPerRound

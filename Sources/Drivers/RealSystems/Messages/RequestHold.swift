@@ -65,11 +65,11 @@ final class RequestHold: CallWatcher {
                 state.leads[call.member] = .passes(count - 1)
                 return
             case .failures(let count):
-                guard target.isConnection, Self.breakConnection(of: call) else { return }
+                guard target == .connection, Self.breakConnection(of: call) else { return }
                 state.leads[call.member] = .failures(count - 1)
                 state.latestFailure = MonotonicClock.now()
             case .lostReply(let count, let loss):
-                guard target.isConnection else { return }
+                guard target == .connection else { return }
                 state.leads[call.member] = count > 0 ? .lostReply(after: count - 1, loss) : nil
                 guard count == 0, let socket = Self.deafenSocket(of: call, loss) else { return }
                 state.deafSockets.append(socket)

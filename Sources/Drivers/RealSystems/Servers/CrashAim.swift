@@ -14,6 +14,10 @@ final class CrashAim: CallWatcher {
         /// The members that are to be killed, until one of them waits.
         var members: [Int] = []
         var demand = StepGaps.Demand.betweenFiles
+        /// The answers to clients since it was armed.
+        var answers: UInt64 = 0
+        /// The step of a send, by its socket. Finding that out takes longer than the send.
+        var sends: [String: StepGaps.Step?] = [:]
         var held: (call: HeldCall, target: CrashTarget)?
     }
 
@@ -21,11 +25,16 @@ final class CrashAim: CallWatcher {
     private typealias Stage = (demand: StepGaps.Demand, nanoseconds: UInt64)
 
     private static let rareNanoseconds = UInt64.seconds(5)
+    /// The filter slows a member down, so rare work gets this much more time if the member has done too little.
+    private static let extraNanoseconds = UInt64.seconds(20)
+    private static let mostSockets = 4_096
     /// How long a start may take, and how long its work may go on when the member takes connections.
     private static let recoveryNanoseconds = (closed: UInt64.seconds(10), open: UInt64.milliseconds(300))
 
     private let state: Guarded<State>
     private let stages: [Stage]
+    /// The answers after which no rare work is to be expected any more.
+    private let ampleAnswers: UInt64
     private let clientPorts: [UInt16]
     private let isCancelled: @Sendable () -> Bool
     /// Whether a long wait has been in vain. The later ones are then short.
@@ -33,10 +42,11 @@ final class CrashAim: CallWatcher {
 
     /// Nil unless the plan's kills are aimed.
     init?(_ plan: PlannedTrial, in layout: Layout, isCancelled: @escaping @Sendable () -> Bool) {
-        guard let focus = plan.crashSeries?.focus else { return nil }
+        guard let series = plan.crashSeries else { return nil }
+        ampleAnswers = series.focus == .requests ? 0 : series.operationsOfWindow / UInt64(plan.nodes)
         let first: [Stage] = [(.betweenFiles, .milliseconds(100)), (.untested, .milliseconds(200))]
         stages =
-            switch focus {
+            switch series.focus {
             case .all: first + [(.testedOnce, Self.rareNanoseconds)]
             case .requests: first + [(.testedOnce, .seconds(2))]
             case .rareWork: [(.rare, Self.rareNanoseconds)]
@@ -56,6 +66,7 @@ final class CrashAim: CallWatcher {
             state.update { $0.demand = stage.demand }
             awaitHold(for: hasWaitedInVain.value ? stage.nanoseconds / 20 : stage.nanoseconds)
         }
+        if !hasWaitedInVain.value { awaitAmpleWork() }
         let target = disarm()
         hasWaitedInVain.set(target == .none)
         return target
@@ -75,12 +86,21 @@ final class CrashAim: CallWatcher {
         state.update {
             $0.members = members
             $0.demand = demand
+            $0.answers = 0
         }
     }
 
     private func awaitHold(for nanoseconds: UInt64) {
         let patience = Patience(nanoseconds: nanoseconds, isCancelled: isCancelled)
         while heldTarget == nil, !patience.isOver { Pause.milliseconds(1) }
+    }
+
+    /// A member that answers no client, as a follower may not, gets no further time.
+    private func awaitAmpleWork() {
+        let patience = Patience(nanoseconds: Self.extraNanoseconds, isCancelled: isCancelled)
+        while heldTarget == nil, !patience.isOver, (1..<max(1, ampleAnswers)).contains(state.value.answers) {
+            Pause.milliseconds(1)
+        }
     }
 
     private func disarm() -> CrashTarget {
@@ -102,6 +122,7 @@ final class CrashAim: CallWatcher {
         guard let step = step(of: call) else { return false }
         var isHeld = false
         state.update { state in
+            if step == .answer, state.members.contains(call.member) { state.answers += 1 }
             guard let gap = state.gaps.gap(before: step, of: call.facts.thread, in: call.member),
                 state.members.contains(call.member), let target = state.gaps.takeCrash(in: gap, state.demand)
             else { return }
@@ -114,12 +135,23 @@ final class CrashAim: CallWatcher {
 
     private func step(of call: HeldCall) -> StepGaps.Step? {
         if call.facts.kind == CSECCOMP_TRUNCATE || (call.openFlags ?? 0) & O_TRUNC != 0 { return .truncation }
-        return switch call.writeTarget {
-        case .file(let path): .file(path)
-        case .name: .name
-        case .connection(let link): isToClient(call) ? .answer : .message(link)
-        case .unknown, nil: nil
+        guard call.facts.kind == CSECCOMP_WRITE, let link = AtomicFile.linkTarget(call.descriptorLink) else {
+            return call.writeTarget == .nameOfFile ? .name : nil
         }
+        guard link.hasPrefix("socket:") else { return link.hasPrefix("/") ? .file(link) : nil }
+        var step: StepGaps.Step?
+        state.update { state in
+            if state.sends.count == Self.mostSockets { state.sends = [:] }
+            step = state.sends[link] ?? send(call, on: link)
+            state.sends[link] = .some(step)
+        }
+        return step
+    }
+
+    /// Nil if the socket only wakes another thread.
+    private func send(_ call: HeldCall, on link: String) -> StepGaps.Step? {
+        guard call.writeTarget == .connection else { return nil }
+        return isToClient(call) ? .answer : .message(link)
     }
 
     private func isToClient(_ call: HeldCall) -> Bool {

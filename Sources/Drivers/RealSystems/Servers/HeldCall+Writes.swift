@@ -3,23 +3,14 @@ import Glibc
 import Records
 
 extension HeldCall {
-    enum WriteTarget: Equatable {
-        case file(String)
-        /// The name of a file changes.
-        case name
-        /// A socket, as in `socket:[4711]`.
-        case connection(String)
-        case unknown
-
-        var isConnection: Bool { if case .connection = self { true } else { false } }
-    }
+    enum WriteTarget { case file, nameOfFile, connection, unknown }
 
     /// Nil for a call that is no write, and for one by which a thread only wakes another.
     var writeTarget: WriteTarget? {
-        guard facts.kind == CSECCOMP_WRITE else { return facts.kind == CSECCOMP_CHANGE_OF_NAME ? .name : nil }
-        guard let name = AtomicFile.linkTarget("/proc/\(facts.thread)/fd/\(facts.descriptor)") else { return .unknown }
-        if name.hasPrefix("/") { return .file(name) }
-        return name.hasPrefix("socket:") && !isOnSocketPair ? .connection(name) : nil
+        guard facts.kind == CSECCOMP_WRITE else { return facts.kind == CSECCOMP_CHANGE_OF_NAME ? .nameOfFile : nil }
+        guard let name = AtomicFile.linkTarget(descriptorLink) else { return .unknown }
+        if name.hasPrefix("/") { return .file }
+        return name.hasPrefix("socket:") && !isOnSocketPair ? .connection : nil
     }
 
     private var isOnSocketPair: Bool {
