@@ -53,10 +53,12 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
     var hasTriesToUndo = false
     var isUndoingTries = false
     private(set) lazy var scripts = ScriptRunner(
-        timeoutNanoseconds: plan.timeoutNanoseconds, toleratedSilence: plan.followsEvents ? .seconds(10) : 0,
+        timeoutNanoseconds: plan.timeoutNanoseconds, toleratedSilence: toleratedSilence,
         mostDepth: harmlessDepth,
         setAlarm: { [unowned self] in loop.alarms.set(at: $0, $1) },
         send: { [unowned self] in service.sendScripted($0, $1, at: $2) })
+    /// A series of faults may leave a saga with a backlog, and its bank answers no read until that is done.
+    private var toleratedSilence: UInt64 { plan.isQuietRepeat ? .seconds(60) : plan.followsEvents ? .seconds(10) : 0 }
     /// Whether some of the users' final reads stayed unanswered, or the time for the reads ran out.
     var lacksFinalReads = false
     var malformedAnswers = 0
