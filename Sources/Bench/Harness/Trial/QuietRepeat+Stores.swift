@@ -1,52 +1,56 @@
 import ProtocolKit
 import Records
+import Verification
 import Workload
 
 // A store may erase a value before it writes the new one, or answer before it writes. A kill by the clock rarely shows that.
 extension QuietRepeat {
     /// A key that a crash has damaged must be read before it is written again.
     private static let readsPerWrite = 19.0
+    /// Replicas that may lag are compared only at the end, so such a key must not be written again at all.
+    private static let keysOfLaggingReplicas = 100_000
 
     static func ofStore(after seen: Observations) -> [QuietRepeat] {
-        let trial = seen.measured.plan
+        var trial = seen.measured.plan
         // Further losses of power follow anyway, and a restart may need the user's command.
         guard trial.family == .consensus, !trial.losesPower, !trial.hasCommands, trial.repetition == 1 else {
             return []
         }
-        guard let crash = widestCrash(among: seen.faults) else { return [] }
+        trial.faults = endedCrashes(among: trial.faults)
+        guard !trial.faults.isEmpty else { return [] }
         var loaded = QuietRepeat(of: trial, .eachFault)
         loaded.isUnderLoad = true
-        loaded.plan.faults = cued(crash)
         loaded.plan.workload = trial.workload
         var reading = loaded
         reading.plan.workload.mix = mostlyReads(in: trial) ?? trial.workload.mix
+        let weakPromises = [ConsistencyModel.eventual.name, ConsistencyModel.session.name]
+        if trial.nodes > 1, seen.history?.verdicts.contains(where: { weakPromises.contains($0.property) }) == true {
+            reading.plan.workload.keys = .uniform
+            reading.plan.workload.keyCount = keysOfLaggingReplicas
+        }
         // A checkpoint may need the user's volume of writes.
         if trial.isSteadyLoad, trial.population == nil {
             loaded.plan.arrival = trial.arrival
             loaded.plan.inFlight = trial.inFlight
         }
-        let series = [
-            reading.series(leastRounds: 1, aimedAt: .requests), loaded.series(leastRounds: 1, aimedAt: .rareWork),
-        ]
-        return series.compactMap(\.self)
+        return [reading.aimed(at: .requests), loaded.aimed(at: .rareWork)]
     }
 
-    /// The most nodes that were killed together, and their restart; nil if none came back.
-    private static func widestCrash(among faults: [FaultRecord]) -> [TimedFault]? {
-        var widest: [TimedFault] = []
-        for start in faults.indices {
-            // Other nodes have the other roles in a fresh cluster, which may not tolerate their death.
-            let kills = faults[start...].prefix { $0.form?.isPlainKill == true && [nil, "leader"].contains($0.role) }
-            guard let first = kills.first else { continue }
-            let nodes = kills.filter { $0.afterNanoseconds < first.afterNanoseconds + .milliseconds(500) }
-                .compactMap { $0.form?.killedNode }
-            let restarts = nodes.compactMap { node in faults[start...].first { $0.form == .restart(node) } }
-            guard restarts.count == nodes.count, 2 * nodes.count > widest.count else { continue }
-            let downtime = restarts[0].afterNanoseconds - min(restarts[0].afterNanoseconds, first.afterNanoseconds)
-            let texts = nodes.map { "0s \(Fault.kill($0))" } + nodes.map { "\(downtime)ns \(Fault.restart($0))" }
-            widest = texts.compactMap { try? TimedFault(parsing: $0) }
+    private func aimed(at focus: CrashSeries.Focus) -> QuietRepeat {
+        series(leastRounds: 1, aimedAt: focus) ?? repeating(plan.faults, leastRounds: 1, aimedAt: focus)
+    }
+
+    /// The kills and restarts up to the last time at which all nodes run; none if another fault ends a node.
+    private static func endedCrashes(among faults: [TimedFault]) -> [TimedFault] {
+        let crashes = faults.filter { $0.form?.killedNode != nil || $0.form?.isRestart == true }
+        var down = 0
+        var ended = 0
+        for (place, fault) in crashes.enumerated() {
+            guard fault.form?.isPlainKill == true || fault.form?.isRestart == true else { return [] }
+            down += fault.form?.isRestart == true ? -1 : 1
+            if down == 0 { ended = place + 1 }
         }
-        return widest.isEmpty ? nil : widest
+        return Array(crashes.prefix(ended))
     }
 
     /// Nil if the load has no writes, or its service no reads.

@@ -20,6 +20,8 @@ struct CrashRounds {
 
     init(_ series: CrashSeries) { self.series = series }
 
+    var faultsPerRound: Int { series.faultsPerRound }
+
     mutating func note(_ target: CrashTarget) { bestOfRound = max(bestOfRound, target) }
 
     /// Nil within a round.

@@ -169,22 +169,31 @@ package struct FaultSchedule {
     private mutating func endRoundOfCrashes(_ target: any FaultTarget) {
         switch crashes?.sequel(afterFaults: records.count, elapsed: target.now &- start) {
         case .round, nil: break
-        case .recovery where holdsRecovery(target):
-            left[left.startIndex].cue = .atOnce
-            isAimedAtRecovery = true
-        case .recovery, .end: left = []
+        case .recovery: if !aimAtRecovery(target) { left = [] }
+        case .end: left = []
         }
     }
 
-    /// Holds a node in its recovery, if it has just been restarted and the next faults kill it.
-    private func holdsRecovery(_ target: any FaultTarget) -> Bool {
+    /// Holds one of the nodes that have just been restarted, and lets the next round kill those at once.
+    ///
+    /// - Returns: false if none has come to a step that needs a crash.
+    private mutating func aimAtRecovery(_ target: any FaultTarget) -> Bool {
+        let nodes = records.reversed().prefix { $0.form?.isRestart == true }.flatMap { $0.form?.nodes ?? [] }
         let kills = left.prefix { $0.form?.isPlainKill == true }
-        guard let first = kills.first, let last = records.last?.form, last.isRestart,
-            kills.allSatisfy({ $0.strikesTogether(with: first) && FaultResolver.roles(in: $0.text).isEmpty }),
-            first.cue?.leaderLetter == nil
+        let restarts = left[kills.endIndex...].prefix { $0.form?.isRestart == true }
+        guard let first = kills.first, kills.count == nodes.count, restarts.count == nodes.count,
+            kills.allSatisfy({ $0.strikesTogether(with: first) }),
+            restarts.endIndex - kills.startIndex == crashes?.faultsPerRound,
+            target.aimCrash(at: nodes, inRecovery: true) != .none
         else { return false }
-        let nodes = kills.compactMap { $0.form?.killedNode }
-        return last.nodes.allSatisfy(nodes.contains) && target.aimCrash(at: nodes, inRecovery: true) != .none
+        // A role may have passed to another node.
+        for (place, node) in nodes.reversed().enumerated() {
+            left[kills.startIndex + place].text = "\(Fault.kill(node))"
+            left[restarts.startIndex + place].text = "\(Fault.restart(node))"
+        }
+        left[kills.startIndex].cue = .atOnce
+        isAimedAtRecovery = true
+        return true
     }
 
     /// The window's end must not spare some nodes of a fault that has struck others.

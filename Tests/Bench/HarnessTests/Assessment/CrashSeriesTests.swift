@@ -1,5 +1,6 @@
 import ProtocolKit
 import Testing
+import Verification
 
 @testable import Harness
 @testable import LoadGeneration
@@ -33,27 +34,27 @@ struct CrashSeriesTests {
     }
 
     @Test(
-        "a store repeats its widest crash that ends",
+        "a store repeats its crashes that end, and each round strikes the same role",
         arguments: [
-            (["1s kill 0", "2s restart 0"], "up+150ms kill 0; +1s restart 0"), (["1s kill 0"], ""),
-            (["1s pause 0", "2s resume 0"], ""),
-            (
-                ["1s kill 2", "2s restart 2", "3s kill 0", "3s kill 1", "5s restart 0", "5s restart 1"],
-                "up+150ms kill 0; +0s kill 1; +2s restart 0; +0s restart 1"
-            ),
+            ("1s kill 0; 2s restart 0", "up+150ms kill 0; +1s restart 0"), ("1s kill 0", ""),
+            ("1s pause 0; 2s resume 0", ""), ("1s wipe 0; 2s restart 0", ""),
+            ("1s pause 1; 2s resume 1; 3s kill 0; 5s restart 0; 6s kill 1", "up+150ms kill 0; +2s restart 0"),
+            ("1s kill leader; 2s restart former-leader", "served+500ms kill leader; +1s restart former-leader"),
         ])
-    func store(planned: [String], round: String) throws {
-        let seen = try ObservedTrial.observations(faults: planned)
-        let plan = QuietRepeat.ofStore(after: seen).first?.plan
-        let length = plan?.crashSeries?.faultsPerRound ?? 0
-        let second = plan?.faults.dropFirst(length).prefix(length) ?? []
+    func store(planned: String, round: String) throws {
+        var seen = try ObservedTrial.observations(faults: ObservedTrial.crash)
+        seen.measured.plan.faults = try planned.split(separator: "; ").map { try TimedFault(parsing: String($0)) }
+        let repeats = QuietRepeat.ofStore(after: seen)
+        #expect(repeats.map(\.plan.crashSeries?.focus) == (round.isEmpty ? [] : [.requests, .rareWork]))
+        let second = repeats.first?.plan.faults.dropFirst(2).prefix(2) ?? []
         #expect(second.map(\.description).joined(separator: "; ") == round)
     }
 
-    @Test("only the leader's role is as good as any node", arguments: ["leader", "follower"])
-    func role(name: String) throws {
+    @Test("replicas that may lag get keys that aren't written again", arguments: ["eventual", "linearizable"])
+    func coldKeys(promise: String) throws {
         var seen = try ObservedTrial.observations(faults: ObservedTrial.crash)
-        seen.faults[0].role = name
-        #expect(QuietRepeat.ofStore(after: seen).isEmpty == (name == "follower"))
+        seen.history?.verdicts = [JudgedProperty(property: promise, verdict: .correct, basis: "")]
+        let keys = QuietRepeat.ofStore(after: seen).first?.plan.workload.keyCount
+        #expect(keys == (promise == "eventual" ? 100_000 : seen.measured.plan.workload.keyCount))
     }
 }
