@@ -39,15 +39,18 @@ struct StepGapsTests {
         #expect(places == [0, 1, 2])
     }
 
-    @Test("the steps of a checkpoint are rare, and those of each request aren't")
+    @Test("the steps of a checkpoint are rare, and get crashes from its second time on")
     func checkpoint() {
         var gaps = StepGaps(tellsMembersApart: false)
         let requests = Array(repeatElement([StepGaps.Step.file("/log"), .answer], count: 200).joined())
         for step in requests { _ = gaps.gap(before: step, of: 1, in: 0) }
-        let rare = (requests + [.file("/snapshot"), .name, .truncation, .answer]).filter { step in
-            gaps.gap(before: step, of: 1, in: 0).flatMap { gaps.takeCrash(in: $0, .rare) } != nil
+        func aimedSteps() -> [StepGaps.Step] {
+            (requests + [.file("/snapshot"), .name, .truncation, .answer]).filter { step in
+                gaps.gap(before: step, of: 1, in: 0).flatMap { gaps.takeCrash(in: $0, .rare) } != nil
+            }
         }
-        #expect(rare == [.file("/snapshot"), .name, .truncation])
+        #expect(aimedSteps().isEmpty)
+        #expect(aimedSteps() == [.file("/snapshot"), .name, .truncation])
     }
 
     @Test("the first request after a start is no part of the recovery")
@@ -65,7 +68,9 @@ struct StepGapsTests {
     @Test("members count apart if they have roles", arguments: [false, true])
     func members(haveRoles: Bool) {
         var gaps = StepGaps(tellsMembersApart: haveRoles)
-        let both = [0, 1].map { gaps.gap(before: .name, of: UInt32($0), in: $0) }
-        #expect((both[0] != both[1]) == haveRoles)
+        let crashed = [0, 1].filter { member in
+            gaps.gap(before: .name, of: UInt32(member), in: member).flatMap { gaps.takeCrash(in: $0, .untested) } != nil
+        }
+        #expect(crashed == (haveRoles ? [0, 1] : [0]))
     }
 }

@@ -14,8 +14,9 @@ final class CrashAim: CallWatcher {
         /// The members that are to be killed, until one of them waits.
         var members: [Int] = []
         var demand = StepGaps.Demand.betweenFiles
-        /// The answers to clients since it was armed.
+        /// The answers to clients since it was armed, or since it has let rare work pass.
         var answers: UInt64 = 0
+        var latestSpared: UInt64 = 0
         /// The step of a send, by its socket. Finding that out takes longer than the send.
         var sends: [String: StepGaps.Step?] = [:]
         var held: (call: HeldCall, target: CrashTarget)?
@@ -33,8 +34,8 @@ final class CrashAim: CallWatcher {
 
     private let state: Guarded<State>
     private let stages: [Stage]
-    /// The answers after which no rare work is to be expected any more.
-    private let ampleAnswers: UInt64
+    /// The answers after which no rare work is to be expected any more; nil if it doesn't wait for such work.
+    private let ampleAnswers: UInt64?
     private let clientPorts: [UInt16]
     private let isCancelled: @Sendable () -> Bool
     /// Whether a long wait has been in vain. The later ones are then short.
@@ -43,7 +44,7 @@ final class CrashAim: CallWatcher {
     /// Nil unless the plan's kills are aimed.
     init?(_ plan: PlannedTrial, in layout: Layout, isCancelled: @escaping @Sendable () -> Bool) {
         guard let series = plan.crashSeries else { return nil }
-        ampleAnswers = series.focus == .requests ? 0 : series.operationsOfWindow / UInt64(plan.nodes)
+        ampleAnswers = series.focus == .requests ? nil : series.operationsOfWindow / UInt64(plan.nodes)
         let first: [Stage] = [(.betweenFiles, .milliseconds(100)), (.untested, .milliseconds(200))]
         stages =
             switch series.focus {
@@ -97,8 +98,12 @@ final class CrashAim: CallWatcher {
 
     /// A member that answers no client, as a follower may not, gets no further time.
     private func awaitAmpleWork() {
+        guard let ampleAnswers else { return }
         let patience = Patience(nanoseconds: Self.extraNanoseconds, isCancelled: isCancelled)
-        while heldTarget == nil, !patience.isOver, (1..<max(1, ampleAnswers)).contains(state.value.answers) {
+        while heldTarget == nil, !patience.isOver {
+            let now = state.value
+            let isBehind = now.answers > 0 && now.answers < ampleAnswers
+            guard isBehind || MonotonicClock.now() < now.latestSpared + Self.rareNanoseconds else { return }
             Pause.milliseconds(1)
         }
     }
@@ -122,10 +127,14 @@ final class CrashAim: CallWatcher {
         guard let step = step(of: call) else { return false }
         var isHeld = false
         state.update { state in
-            if step == .answer, state.members.contains(call.member) { state.answers += 1 }
-            guard let gap = state.gaps.gap(before: step, of: call.facts.thread, in: call.member),
-                state.members.contains(call.member), let target = state.gaps.takeCrash(in: gap, state.demand)
-            else { return }
+            let sighting = state.gaps.gap(before: step, of: call.facts.thread, in: call.member)
+            guard state.members.contains(call.member) else { return }
+            if step == .answer { state.answers += 1 }
+            if sighting?.isSpared == true {
+                state.answers = 0
+                state.latestSpared = MonotonicClock.now()
+            }
+            guard let sighting, let target = state.gaps.takeCrash(in: sighting, state.demand) else { return }
             state.members = []
             state.held = (call, target)
             isHeld = true

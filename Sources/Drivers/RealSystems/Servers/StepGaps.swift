@@ -23,9 +23,13 @@ struct StepGaps: Sendable {
     }
 
     /// A gap at one of its occurrences.
-    struct Sighting: Equatable {
+    struct Sighting {
         fileprivate let gap: Gap
         fileprivate let isRare: Bool
+        fileprivate let isFirst: Bool
+
+        /// Whether it begins rare work that a crash must let finish. A first checkpoint has no earlier one to destroy.
+        var isSpared: Bool { isRare && isFirst && gap.before.isOnDisk }
     }
 
     /// What a gap must be to get the next crash.
@@ -64,6 +68,8 @@ struct StepGaps: Sendable {
     private static let mostEntries = 4_096
     private static let longestRun = 4
     private static let stepsPerRareGap = 100
+    /// Further ones that differ only in their files' names count as known.
+    private static let newGapsOfOneShape = 6
 
     private let tellsMembersApart: Bool
     private var latest: [UInt32: (step: Step, repeats: Int)] = [:]
@@ -90,7 +96,8 @@ struct StepGaps: Sendable {
         guard step != .answer || earlier.step != .answer else { return nil }
         var gap = Gap(
             member: tellsMembersApart ? member : nil, after: Label(earlier.step), before: Label(step), repeats: repeats)
-        if sightings[gap] == nil, gap.hasName {
+        let isNew = sightings[gap] == nil
+        if isNew, gap.hasName {
             if sightings.count < Self.mostEntries { sightings[gap] = 1 }
             // Temporary files with random names would each seem to need a crash.
             gap.after = gap.after.withoutName
@@ -99,7 +106,8 @@ struct StepGaps: Sendable {
         let count = sightings[gap, default: 0] + 1
         sightings[gap] = count
         if serving.contains(member) { ofService.insert(gap) }
-        return Sighting(gap: gap, isRare: count * Self.stepsPerRareGap < steps)
+        return Sighting(
+            gap: gap, isRare: count * Self.stepsPerRareGap < steps, isFirst: isNew && count <= Self.newGapsOfOneShape)
     }
 
     /// Counts a crash in a gap. Returns nil, and counts none, unless the gap meets the demand.
@@ -114,7 +122,7 @@ struct StepGaps: Sendable {
             case .rare: earlier == 0 && gap.before.isOnDisk && sighting.isRare
             case .ofRecovery: earlier == 0 && gap.before.isOnDisk && !ofService.contains(gap)
             }
-        guard isWanted else { return nil }
+        guard isWanted, demand == .ofRecovery || !sighting.isSpared else { return nil }
         crashes[gap] = earlier + 1
         return earlier == 0 ? .newStep : .testedStep
     }
