@@ -26,7 +26,13 @@ LIMIT_SECONDS = 3600
 # Any other module counts as one suite, since a start takes 0.3 s.
 SPLIT_MODULE = "CommandTests."
 # The long suites start first.
-FIRST_MODULES = ("HarnessTests", "LoopbackRuntimeTests", SPLIT_MODULE)
+FIRST_MODULES = (
+    "CommandTests.UnfinishedWriteTests",
+    "CommandTests.ReplicaRecoveryTests",
+    "HarnessTests",
+    "LoopbackRuntimeTests",
+    SPLIT_MODULE,
+)
 # Beside other suites, its large servers and their `leader:` commands miss their time limits.
 LONE_SUITE = "CommandTests.ExampleSystemTests"
 

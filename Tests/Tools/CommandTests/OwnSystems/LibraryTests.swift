@@ -89,7 +89,7 @@ struct LibraryTests {
 
     @Test(
         "a client that is cut off from its only server takes its library along",
-        arguments: [("fails-open", Int32(4)), ("none", 0)], Tier.sample(1, of: ["c0", "0,c0"]))
+        arguments: [("fails-open", Int32(4))] + (Tier.isAll ? [("none", 0)] : []), Tier.sample(1, of: ["c0", "0,c0"]))
     func stranded(library: (way: String, status: Int32), side: String) async throws {
         let run = try await OwnSystem.run(
             file("lock", "exclusive", way: library.way),

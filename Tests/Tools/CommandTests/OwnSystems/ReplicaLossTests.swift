@@ -5,6 +5,8 @@ import Tier
 @Suite("One replica that loses what the others keep", .needs("python3"), .slow, .takingTurns, .serialized)
 struct ReplicaLossTests {
     private static let crash = "--think 5ms --warm-up 0s --duration 3s --fault '1500ms kill 1 for 1s'"
+    /// A pass of that crash is followed by a minute of further ones.
+    private static let sound = Tier.isAll ? ["sound"] : []
 
     private static func bank(way: String, nodes: Int) -> String {
         """
@@ -34,7 +36,7 @@ struct ReplicaLossTests {
 
     @Test(
         "transactions overwrite their keys, and the loss still shows",
-        arguments: Tier.sample(1, of: ["all", "recent", "missed", "deaf", "sound"]))
+        arguments: Tier.sample(1, of: ["all", "recent", "missed", "deaf"]) + sound)
     func transactions(way: String) async throws {
         let text = """
             service: txn-rw-register
@@ -71,7 +73,7 @@ struct ReplicaLossTests {
 
     @Test(
         "the loss of one key of a million shows, also with two threads",
-        arguments: Tier.sample(1, of: ["one", "unanswered", "sound"]))
+        arguments: Tier.sample(1, of: ["one", "unanswered"]) + sound)
     func oneKey(way: String) async throws {
         let text = OwnSystem.smallStore("shared_log.py", way: way, nodes: 3)
         let run = try await OwnSystem.run(text, Self.crash + " --key-count 1M --threads 2")
@@ -91,7 +93,7 @@ struct ReplicaLossTests {
 
     @Test(
         "a store must catch up with what it has missed",
-        arguments: Tier.sample(1, of: ["missed", "deaf", "gap", "deaf-gap", "merge", "sound"]))
+        arguments: Tier.sample(1, of: ["missed", "deaf", "gap", "deaf-gap", "merge"]) + sound)
     func missedWrites(way: String) async throws {
         let text = OwnSystem.smallStore("shared_log.py", way: way, nodes: 3)
         let run = try await OwnSystem.run(text, Self.crash + " --key-count 1")

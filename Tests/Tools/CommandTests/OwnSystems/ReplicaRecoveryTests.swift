@@ -48,8 +48,8 @@ struct ReplicaRecoveryTests {
 
     @Test(
         "replicas that catch up are correct",
-        arguments: Tier.sample(
-            1, of: [crash, cut, slowCrash, blackout, twoBlackouts, manyBlackouts, lateCommand, pauseCommand]))
+        arguments: Tier.sample(1, of: [cut, lateCommand, pauseCommand])
+            + (Tier.isAll ? [crash, slowCrash, blackout, twoBlackouts, manyBlackouts] : []))
     func honest(flags: String) async throws {
         let run = try await run(flaw: "none", flags)
         #expect(run.records.first?.verdict.isCorrect == true, "\(run.result.testDescription)")
