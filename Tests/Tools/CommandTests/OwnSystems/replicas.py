@@ -174,7 +174,7 @@ class Handler(BaseHTTPRequestHandler):
         return self.do_PUT()
 
     def do_PUT(self):
-        version = [time.monotonic_ns(), self.body()]
+        value = self.body()
         if FLAW in ("no-rejoin", "read-only") and is_restarted:
             return self.answer(503)
         if FLAW == "no-overwrites" and is_restarted and self.path in values:
@@ -186,6 +186,8 @@ class Handler(BaseHTTPRequestHandler):
         if self.path.endswith(READ_ONLY_ENDINGS) and RESTART_MARK.exists():
             return self.answer(500)
         with guard:
+            # An earlier stamp could replace a later one among the unsent writes.
+            version = [time.monotonic_ns(), value]
             merge(self.path, version)
             own_writes[self.path] = version[0]
             for peer, batch in unsent.items():
