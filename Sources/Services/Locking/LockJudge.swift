@@ -131,7 +131,7 @@ public struct LockJudge: HistoryJudge {
     }
 
     /// How long a client can be sure of a lease, given that its clock may run slower than the server's.
-    private static func sureNanoseconds(_ leaseMilliseconds: UInt32) -> UInt64 { UInt64(leaseMilliseconds) * 999_000 }
+    package static func sureNanoseconds(_ leaseMilliseconds: UInt32) -> UInt64 { UInt64(leaseMilliseconds) * 999_000 }
 
     private mutating func begin(
         _ lock: UInt32, _ owner: UInt32, _ lease: UInt32, _ grant: LockGrant, isShared: Bool, _ client: Int,

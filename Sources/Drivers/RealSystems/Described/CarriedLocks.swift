@@ -10,6 +10,15 @@ import Workload
 /// Each acquisition has an owner of its own, so that a late release can't free a later hold. A release goes to the
 /// adapter that got the acquisition, because a library may know only its own holds.
 final class CarriedLocks {
+    private struct Hold {
+        let release: Request
+        /// The client's deaths before the grant.
+        let deaths: Int
+        let granted: UInt64
+        /// The end of its lease, or its first release if that was earlier.
+        var sureUntil: UInt64
+    }
+
     private static let leastRivalGap = UInt64.milliseconds(2)
     private static let longestRivalPause = UInt64.seconds(1)
 
@@ -17,8 +26,8 @@ final class CarriedLocks {
     private let servers: DescribedServers
     private let isFenced: Bool
     private let pauseOfRivals: UInt64?
-    /// The request that releases each user's lock, and the client's deaths before the grant.
-    private var held: [UInt32: (release: Request, deaths: Int)] = [:]
+    /// Each user's latest hold.
+    private var held: [UInt32: Hold] = [:]
     /// Until when the release of each acquisition in doubt is repeated, by its owner.
     private var doubted: [Bytes: UInt64] = [:]
     /// The releases for a busy holder's requests that haven't succeeded. They wait for its next release, since they
@@ -48,10 +57,6 @@ final class CarriedLocks {
                 request.holder = servers.adapters.value?.holders?.place(of: tester, client: carrier.seat.number)
             }
             outlastPause(call, of: user)
-            // A library may renew such a lock for ever.
-            call.onLateEffect = { [hub = call.hub, weak self, request] token, node in
-                self?.abandon(Self.release(of: request, token: token, at: node), hub, isHeld: true)
-            }
             let isStaked = LockSource.isStaked(lock, options: servers.request.plan.workload)
             call.restart = { [unowned call, self] in acquire(request, for: user, attempt: 0, isStaked: isStaked, call) }
             let isWithheld = withhold(Self.release(of: request), for: user)
@@ -61,10 +66,14 @@ final class CarriedLocks {
             }
             acquire(request, for: user, attempt: 0, isStaked: isStaked, call)
         case .release(_, let user, _):
-            guard let (request, deaths) = held[user] else { return call.answer(.released(false)) }
-            guard deaths == carrier.seat.deaths else {
+            guard var hold = held[user] else { return call.answer(.released(false)) }
+            guard hold.deaths == carrier.seat.deaths else {
                 return call.fail(.unknown(.disconnected, "the holder was killed"))
             }
+            let request = hold.release
+            hold.sureUntil = min(hold.sureUntil, call.started)
+            held[user] = hold
+            servers.evidence.noteHold(of: request.name, granted: hold.granted, sureUntil: hold.sureUntil)
             outlastPause(call, of: user)
             for earlier in withheld.removeValue(forKey: user) ?? [] { abandon(earlier, call.hub, isHeld: true) }
             if withhold(request, for: user) {
@@ -116,6 +125,11 @@ final class CarriedLocks {
         _ request: Request, for user: UInt32, attempt: UInt64, isStaked: Bool, _ call: Call<LockResult>
     ) {
         let sent = MonotonicClock.now()
+        call.onLateEffect = { [hub = call.hub, weak self] token, node in
+            self?.servers.evidence.noteOverdueGrant(of: request.name, sent: sent)
+            // A library may renew such a lock for ever.
+            self?.abandon(Self.release(of: request, token: token, at: node), hub, isHeld: true)
+        }
         carrier.send(request, call) { [self] reply in
             guard case .done(let token) = reply else {
                 (call.mayHaveEffect, call.setback) = (false, .notDone(.timedOut, "the lock stayed busy"))
@@ -134,8 +148,11 @@ final class CarriedLocks {
                 return carrier.reject(call, .malformed("the token of a grant is no number"))
             }
             withheld[user]?.removeAll { $0.owner == request.owner }
-            held[user] = (Self.release(of: request, token: token, at: call.adapter), carrier.seat.deaths)
             // The lease began no earlier than the last request.
+            held[user] = Hold(
+                release: Self.release(of: request, token: token, at: call.adapter), deaths: carrier.seat.deaths,
+                granted: MonotonicClock.now(),
+                sureUntil: sent + LockJudge.sureNanoseconds(UInt32(clamping: request.leaseMilliseconds)))
             let waited = (sent - min(sent, call.started)) / 1_000
             call.answer(.granted(LockGrant(token: number, arrival: 0, waitedMicroseconds: waited)))
         }

@@ -18,6 +18,7 @@ final class ClientEvidence: Sendable {
     let lists = LongestLists()
     private let violation = Mutex<(property: String, summary: String)?>(nil)
     private let doubt = Mutex<String?>(nil)
+    private let overdueGrants = Mutex(OverdueGrants())
 
     /// Checks that all reads of a list begin alike. The judge sees only the last elements of each.
     func add(list: [Int64], of key: Int64) {
@@ -33,6 +34,18 @@ final class ClientEvidence: Sendable {
     /// Notes that a compare-and-set hasn't found a key which must exist.
     func noteAbsence(of name: Bytes) {
         note("keys-stay", "a compare-and-set found no key \(name), which was written before the load and never deleted")
+    }
+
+    func noteOverdueGrant(of lock: Bytes, sent: UInt64) {
+        overdueGrants.withLock { $0.add(lock: lock, sent: sent, received: MonotonicClock.now()) }
+    }
+
+    /// - Parameter end: when the holder has sent its release, or its lease has ended if that was earlier.
+    func noteHold(of lock: Bytes, granted: UInt64, sureUntil end: UInt64) {
+        guard overdueGrants.withLock({ $0.endHold(of: lock, granted: granted, sureUntil: end) }) else { return }
+        note(
+            "exclusion-after-timeouts",
+            "mutual exclusion: \(lock) was granted while another client held it; that answer came after its timeout")
     }
 
     private func note(_ property: String, _ summary: String) { violation.withLock { $0 = $0 ?? (property, summary) } }

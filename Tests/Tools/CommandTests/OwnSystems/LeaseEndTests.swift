@@ -104,6 +104,13 @@ struct LeaseEndTests {
         #expect(record.verdict.isCorrect, "\(text)")
     }
 
+    @Test("it is a violation if another client has held the lock all that time")
+    func lateSecondGrant() async throws {
+        let flags = "--clients 2 --in-flight 1 --key-count 1 --hold 3s --timeout 500ms --warm-up 0s --duration 4s"
+        let (record, text) = try await run(way: "tardy", client: Self.renewing, nodes: 1, flags: flags)
+        #expect(record.verdict.isViolated && text.contains("after its timeout"), "\(text)")
+    }
+
     @Test(
         "a library that sets the lease in a second step gets no pass", .enabled(if: Tier.isAll),
         arguments: ["1s kill holder", "1s partition c0|rest for 500ms"])

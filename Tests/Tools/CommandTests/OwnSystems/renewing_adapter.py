@@ -12,11 +12,13 @@ If it is `orphaning`, an acquisition looks seven times first, and a release free
 If it is `counting`, an acquisition that has failed is repeated, and the lock then needs two releases.
 If it is `impatient`, the same holds for one that has timed out, and any other failure is cleaned up.
 If it is `assuming`, an acquisition that has failed is repeated, and then counts a lock that is taken as its own.
+If it is `tardy`, the tenth refusal of a lock turns into a grant, after 0.6 s.
 If it is `denying`, the same lock counts as another's, even if the first attempt has taken it.
 If it is `quitting`, the process ends after a pause of two seconds.
 """
 
 import http.client
+import itertools
 import math
 import os
 import threading
@@ -31,6 +33,7 @@ held = {}
 ends = {}
 lost = set()
 counts = {}
+refusals = itertools.count(1)
 
 
 def renew():
@@ -161,7 +164,11 @@ def put(request, lease, before=math.inf):
 
 
 def pass_on(message):
-    answer(message, ask(message["body"]))
+    fields = ask(message["body"])
+    if os.environ["WAY"] == "tardy" and fields.get("code") == 22 and next(refusals) == 10:
+        threading.Timer(0.6, answer, [message, {}]).start()
+    else:
+        answer(message, fields)
 
 
 threading.Thread(target=renew, daemon=True).start()
