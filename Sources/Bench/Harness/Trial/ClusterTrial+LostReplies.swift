@@ -12,27 +12,41 @@ extension ClusterTrial {
     /// - Returns: what has stayed untested, and why; nil if nothing has.
     func loseReplies() -> String? {
         let gaps = [sweepSends(with: .endOfConnection), sweepSends(with: .silence)]
-        failRivals()
+        let gapOfRivals = failRivals()
         setHolders(.sparesStarted)
-        return gaps.compactMap(\.self).first.map { "a grant whose reply is lost, because \($0)" }
+        if let gap = gaps.compactMap(\.self).first { return "a grant whose reply is lost, because \(gap)" }
+        return gapOfRivals.map { "a failing request for a held lock, because \($0)" }
     }
 
     /// Lets the spares ask for locks that others hold, while their replies are lost or their sends fail.
-    private func failRivals() {
+    ///
+    /// - Returns: why one of these has met no request; nil if both have.
+    private func failRivals() -> String? {
         let spares = HolderShifts(plan).spares
         let faults: [HolderState] = [
             .repliesLost(after: (0..<spares).map { $0 / 2 }, .endOfConnection),
             .requestsFailing(counts: (0..<spares).map { 1 + $0 / 2 }),
         ]
-        for fault in faults where prepareRound(before: .max) {
+        var gap: String?
+        for fault in faults {
+            guard prepareRound(before: .max) else { return failureOfHolders ?? "no further adapter ran" }
+            let earlier = failingRivals
             load.awaitTest(.testFailingRivals(.hold(count: spares)), environment.interruption)
-            setHolders(fault)
+            let isArmed = setHolders(fault)
             load.awaitTest(.testFailingRivals(.ask), environment.interruption)
-            setHolders(.requestsStruck)
+            let isStruck = isArmed && setHolders(.requestsStruck)
             setHolders(.requestsFreed)
             load.awaitTest(.testFailingRivals(.release), environment.interruption)
+            if failingRivals == earlier {
+                gap = "no holder got a lock in time"
+            } else if !isStruck {
+                gap = failureOfHolders
+            }
         }
+        return gap
     }
+
+    private var failingRivals: Int { load.status().abandonedLocks?.failingRivals ?? 0 }
 
     /// Returns why it hasn't reached each send; nil if it has.
     private func sweepSends(with loss: ReplyLoss) -> String? {

@@ -144,6 +144,7 @@ extension LoadSession {
     var tallyOfLeases: AbandonedLockTally? {
         var tally = abandonedLocks?.tally
         tally?.takenInPause = pausedHolders?.takeovers ?? 0
+        tally?.failingRivals = pausedHolders?.failingRivals.count ?? 0
         return tally
     }
 

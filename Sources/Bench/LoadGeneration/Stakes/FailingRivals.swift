@@ -21,7 +21,8 @@ package final class FailingRivals {
     private let requests: StakedLock.Requests
     private var held: [(lock: UInt16, client: Int, release: StakedLock.Release)] = []
     private var succession: Succession
-    private var nextRival = PlannedTrial.firstFailingRival
+    /// How many rivals have asked for a held lock.
+    private(set) var count = 0
 
     /// - Parameter requests: they must ask for that lease.
     init(_ plan: PlannedTrial, lease: UInt64, _ requests: StakedLock.Requests) {
@@ -61,8 +62,9 @@ package final class FailingRivals {
 
     private func ask() {
         for holder in held {
-            nextRival += 1
-            succession.acquire(holder.lock, as: nextRival, by: holder.client) { [succession] release, now in
+            count += 1
+            succession.acquire(holder.lock, as: PlannedTrial.firstFailingRival + count, by: holder.client) {
+                [succession] release, now in
                 // Holds that only touch don't overlap.
                 if let release { succession.perform(at: now + .milliseconds(1)) { succession.send(release) } }
             }

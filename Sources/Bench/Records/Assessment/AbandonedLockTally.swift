@@ -26,6 +26,8 @@ package struct AbandonedLockTally: Sendable, Codable, Equatable {
     package var raced = 0
     /// How many further locks a successor held when their holders went on after a pause.
     package var takenInPause = 0
+    /// How many rivals have asked for a held lock while their library's requests were to fail.
+    package var failingRivals = 0
 
     package static let empty = AbandonedLockTally()
 
