@@ -86,6 +86,8 @@ static inline int cseccomp_watch(unsigned groups) {
         CSECCOMP_ON_OWN_DESCRIPTOR(SYS_sendmmsg, requests),
         CSECCOMP_ON_OWN_DESCRIPTOR(SYS_pwrite64, requests),
         CSECCOMP_ON_OWN_DESCRIPTOR(SYS_pwritev, requests),
+        CSECCOMP_ON_OWN_DESCRIPTOR(SYS_sendfile, requests),
+        CSECCOMP_ON(SYS_copy_file_range, requests),
         CSECCOMP_ON(SYS_unlink, requests),
         CSECCOMP_ON(SYS_unlinkat, requests),
         CSECCOMP_ON(SYS_rename, requests),
@@ -156,7 +158,7 @@ static inline enum cseccomp_kind cseccomp_kind_of(const struct seccomp_data *dat
     case SYS_pwritev2: return CSECCOMP_SYNCED_WRITE;
     case SYS_connect: return CSECCOMP_CONNECT;
     case SYS_bind: return CSECCOMP_BIND;
-    case SYS_write: case SYS_writev: case SYS_pwrite64: case SYS_pwritev:
+    case SYS_write: case SYS_writev: case SYS_pwrite64: case SYS_pwritev: case SYS_sendfile: case SYS_copy_file_range:
     case SYS_sendto: case SYS_sendmsg: case SYS_sendmmsg: return CSECCOMP_WRITE;
     case SYS_unlink: case SYS_unlinkat: case SYS_rename: case SYS_renameat: case SYS_renameat2:
     case SYS_link: case SYS_linkat: case SYS_rmdir: return CSECCOMP_CHANGE_OF_NAME;
@@ -180,6 +182,7 @@ static inline int cseccomp_next(int listener, struct cseccomp_call *call) {
         call->address = given[0];
         call->length = given[1];
     }
+    if (number == SYS_copy_file_range) call->descriptor = (int)given[2];
     if (number == SYS_fsync || number == SYS_fdatasync) call->flags = number == SYS_fdatasync;
     if (number == SYS_ftruncate || number == SYS_truncate) call->length = given[1];
     if (number == SYS_open || number == SYS_creat || number == SYS_truncate) {

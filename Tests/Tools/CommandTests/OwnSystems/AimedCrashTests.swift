@@ -14,7 +14,9 @@ struct AimedCrashTests {
         "\(head)\noptions: {way: \(way)}\nnodes: 1\nstart: \(OwnSystem.python("steps.py"))\n"
     }
 
-    @Test("a store must not erase first, or answer first", arguments: Tier.sample(1, of: ["truncating", "deferring"]))
+    @Test(
+        "a store must not erase first, or answer first",
+        arguments: Tier.sample(1, of: ["truncating", "copying", "deferring"]))
     func brokenStore(way: String) async throws {
         let run = try await OwnSystem.run(store(way), Self.flags)
         #expect(run.result.status == 4, "\(run.result.testDescription)")

@@ -2,6 +2,8 @@
 
 - renaming: a store that writes a new file, and renames it. It is sound.
 - truncating: it empties the key's file before it writes the value.
+- copying: it copies a new file over the key's, within the kernel.
+- mapping: as `renaming`, and it keeps a file mapped for writing.
 - deferring: it answers before it writes.
 - checkpointing: after every 500 writes, it empties all files and writes them again.
 - folding: it does that at each start.
@@ -13,6 +15,7 @@
 import itertools
 import json
 import os
+import shutil
 import sqlite3
 import threading
 import time
@@ -41,6 +44,9 @@ def write(key, value):
         rewrite_all()
     if way == "truncating":
         (folder / key).write_text(value)
+    elif way == "copying":
+        (folder / "new").write_text(value)
+        shutil.copyfile(folder / "new", folder / key)
     else:
         (folder / "new").write_text(value)
         (folder / "new").rename(folder / key)
