@@ -44,13 +44,21 @@ extension ClusterTrial {
 
     private func noteCrashSeries(after schedule: FaultSchedule) {
         seen.measured.plan.faults = Array(plan.faults.prefix(schedule.records.count))
+        untestedSteps = stepsLeft(by: schedule)
+    }
+
+    private func stepsLeft(by schedule: FaultSchedule) -> String? {
         let untested = "a crash between any two steps, because "
-        if deployment.abilities.aimCrash == nil {
-            untestedSteps =
-                untested + "that needs a seccomp filter, and 'watch-connections' is off or the kernel has none"
-        } else if schedule.mayHaveMissedSteps, plan.crashSeries?.faultsPerRound != plan.faults.count {
-            untestedSteps =
-                untested + "some steps were left when the series had reached its time or its number of crashes"
+        guard deployment.abilities.aimCrash != nil else {
+            return untested + "that needs a seccomp filter, and 'watch-connections' is off or the kernel has none"
+        }
+        guard plan.crashSeries?.faultsPerRound != plan.faults.count else { return nil }
+        if let writes = deployment.abilities.unseenWrites?() { return untested + writes }
+        switch schedule.omission {
+        case .steps:
+            return untested + "some steps were left when the series had reached its time or its number of crashes"
+        case .recoveries: return "a crash at each step of a recovery, because the series ended before it had met all"
+        case nil: return nil
         }
     }
 

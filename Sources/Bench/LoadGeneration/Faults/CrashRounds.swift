@@ -15,14 +15,17 @@ struct CrashRounds {
     private var rounds = 0
     private var inRecoveries = 0
     private var bestOfRound = CrashTarget.none
-    /// Whether the latest round before those in a recovery has still found a new step, so that there may be more.
-    private(set) var mayHaveMissedSteps = false
+    /// What would stay untested if the series ended now.
+    private(set) var omission: CrashSeries.Omission? = .steps
 
     init(_ series: CrashSeries) { self.series = series }
 
     var faultsPerRound: Int { series.faultsPerRound }
 
     mutating func note(_ target: CrashTarget) { bestOfRound = max(bestOfRound, target) }
+
+    /// Notes that a recovery has had no untested step.
+    mutating func noteTestedRecovery() { omission = nil }
 
     /// Nil within a round.
     ///
@@ -32,7 +35,7 @@ struct CrashRounds {
         let best = bestOfRound
         rounds += 1
         bestOfRound = .none
-        mayHaveMissedSteps = best == .newStep
+        omission = best == .newStep ? .steps : series.focus == .requests ? nil : .recoveries
         guard elapsed <= CrashSeries.longestNanoseconds else { return .end }
         guard inRecoveries > 0 || (rounds >= series.leastRounds && best == .none) else { return .round }
         inRecoveries += 1

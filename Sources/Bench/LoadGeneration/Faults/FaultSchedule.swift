@@ -71,8 +71,8 @@ package struct FaultSchedule {
     package var hasDeadNodes: Bool { !active.dead.isEmpty }
     package var deadNodeCount: Int { active.dead.count }
 
-    /// Whether the last aimed crash has still met a new step.
-    package var mayHaveMissedSteps: Bool { crashes?.mayHaveMissedSteps == true }
+    /// What the aimed crashes have left untested.
+    package var omission: CrashSeries.Omission? { crashes?.omission }
 
     package var leaders: [LeaderSighting] { cues.leaders }
 
@@ -183,9 +183,12 @@ package struct FaultSchedule {
         let restarts = left[kills.endIndex...].prefix { $0.form?.isRestart == true }
         guard let first = kills.first, kills.count == nodes.count, restarts.count == nodes.count,
             kills.allSatisfy({ $0.strikesTogether(with: first) }),
-            restarts.endIndex - kills.startIndex == crashes?.faultsPerRound,
-            target.aimCrash(at: nodes, inRecovery: true) != .none
+            restarts.endIndex - kills.startIndex == crashes?.faultsPerRound
         else { return false }
+        guard target.aimCrash(at: nodes, inRecovery: true) != .none else {
+            crashes?.noteTestedRecovery()
+            return false
+        }
         // A role may have passed to another node.
         for (place, node) in nodes.reversed().enumerated() {
             left[kills.startIndex + place].text = "\(Fault.kill(node))"

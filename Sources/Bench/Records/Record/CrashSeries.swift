@@ -8,6 +8,13 @@ package struct CrashSeries: Sendable, Hashable {
         case rareWork
     }
 
+    /// The steps that may have had no crash.
+    package enum Omission: Sendable {
+        /// The latest round has still found a new one.
+        case steps
+        case recoveries
+    }
+
     /// No further round begins after this time.
     package static let longestNanoseconds = UInt64.seconds(45)
 

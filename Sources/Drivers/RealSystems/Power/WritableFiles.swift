@@ -23,18 +23,22 @@ struct WritableFiles: Sendable {
 
     init(of processes: [pid_t]) throws {
         for process in processes where ProcessStates.of(process).contains(where: { $0.state != "Z" }) {
-            guard let maps = try? AtomicFile.read("/proc/\(process)/maps"), access("/proc/\(process)/fd", R_OK) == 0
+            guard let files = try? Self.mappedFiles(of: process), access("/proc/\(process)/fd", R_OK) == 0
             else {
                 throw DeploymentError(
                     "power-off can't see the files of process \(process), which has changed its user or hides them")
             }
-            for line in maps.split(separator: 0x0A) where line.drop(while: { $0 != 0x20 }).starts(with: " rw-s".utf8) {
-                mapped.append(String(decoding: line.drop { $0 != UInt8(ascii: "/") }, as: UTF8.self))
-            }
+            mapped += files
             for number in AtomicFile.names(in: "/proc/\(process)/fd") { try add(descriptor: number, of: process) }
         }
+    }
+
+    static func mappedFiles(of process: pid_t) throws -> [String] {
+        let lines = try AtomicFile.read("/proc/\(process)/maps").split(separator: 0x0A)
+        let shared = lines.filter { $0.drop { $0 != 0x20 }.starts(with: " rw-s".utf8) }
+        let paths = shared.map { String(decoding: $0.drop { $0 != UInt8(ascii: "/") }, as: UTF8.self) }
         // Java keeps its counters in such a file.
-        mapped.removeAll { $0.isEmpty || $0.hasSuffix(" (deleted)") || $0.contains("/hsperfdata_") }
+        return paths.filter { !$0.isEmpty && !$0.hasSuffix(" (deleted)") && !$0.contains("/hsperfdata_") }
     }
 
     private mutating func add(descriptor number: String, of process: pid_t) throws {

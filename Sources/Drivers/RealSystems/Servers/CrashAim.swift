@@ -41,6 +41,9 @@ final class CrashAim: CallWatcher {
     /// Whether a long wait has been in vain. The later ones are then short.
     private let hasWaitedInVain = Guarded(false)
 
+    /// Says how a member has written without a call; nil if none was seen to.
+    let unseenWrites = Guarded<String?>(nil)
+
     /// Nil unless the plan's kills are aimed.
     init?(_ plan: PlannedTrial, in layout: Layout, isCancelled: @escaping @Sendable () -> Bool) {
         guard let series = plan.crashSeries else { return nil }
@@ -113,6 +116,12 @@ final class CrashAim: CallWatcher {
         return heldTarget ?? .none
     }
 
+    func noteMappedFiles(of processes: [pid_t]) {
+        let paths = processes.flatMap { (try? WritableFiles.mappedFiles(of: $0)) ?? [] }
+        guard let path = paths.first(where: { !$0.hasPrefix("/dev/") }) else { return }
+        unseenWrites.set("a node writes to '\(path.split(separator: "/").last ?? "")' through mapped memory")
+    }
+
     func noteStart(of member: Int) {
         state.update { $0.gaps.noteStart(of: member) }
     }
@@ -124,6 +133,7 @@ final class CrashAim: CallWatcher {
     private var heldTarget: CrashTarget? { state.value.held?.target }
 
     func take(_ call: HeldCall) -> Bool {
+        if call.facts.kind == CSECCOMP_RING { unseenWrites.set("a node may write through io_uring") }
         guard let step = step(of: call) else { return false }
         var isHeld = false
         state.update { state in

@@ -192,9 +192,11 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
             if let aim = managed.crashAim {
                 abilities.aimCrash = { nodes, inRecovery in
                     let members = nodes.map { Int($0.rawValue) }
+                    aim.noteMappedFiles(of: members.flatMap(managed.members.processes))
                     guard inRecovery else { return aim.aim(at: members) }
                     return aim.aimAtRecovery(of: members) { members.allSatisfy(managed.takesConnections) }
                 }
+                abilities.unseenWrites = { aim.unseenWrites.value }
             }
             // A restart could hide that a node hasn't come back.
             abilities.nextLoss = { [self] in

@@ -9,14 +9,14 @@ import Verification
 @Suite("A series of aimed crashes")
 struct CrashSeriesTests {
     private func sequels(to targets: [CrashTarget], secondsEach: UInt64 = 1, focus: CrashSeries.Focus = .all)
-        -> (all: [CrashRounds.Sequel], mayHaveMissedSteps: Bool)
+        -> (all: [CrashRounds.Sequel], omission: CrashSeries.Omission?)
     {
         var crashes = CrashRounds(CrashSeries(faultsPerRound: 2, leastRounds: 2, focus: focus))
         let all = (1...2 * targets.count).compactMap { count in
             if !count.isMultiple(of: 2) { crashes.note(targets[count / 2]) }
             return crashes.sequel(afterFaults: count, elapsed: .seconds(secondsEach * UInt64(count / 2)))
         }
-        return (all, crashes.mayHaveMissedSteps)
+        return (all, crashes.omission)
     }
 
     @Test("it turns to the recovery after its least rounds, when a round finds no step")
@@ -24,13 +24,25 @@ struct CrashSeriesTests {
         #expect(sequels(to: [.none, .none]).all == [.round, .recovery])
         #expect(sequels(to: [.newStep, .testedStep, .none], focus: .requests).all == [.round, .round, .end])
         let whole = sequels(to: Array(repeating: .none, count: 10))
-        #expect(whole.all == [.round] + Array(repeating: .recovery, count: 8) + [.end] && !whole.mayHaveMissedSteps)
+        #expect(whole.all == [.round] + Array(repeating: .recovery, count: 8) + [.end])
+    }
+
+    @Test("a recovery counts as tested only when a restart has met no further step")
+    func omissions() {
+        #expect(sequels(to: Array(repeating: .none, count: 10)).omission == .recoveries)
+        #expect(sequels(to: [.testedStep], secondsEach: 50).omission == .recoveries)
+        #expect(sequels(to: [.none, .none], focus: .requests).omission == nil)
+        var crashes = CrashRounds(CrashSeries(faultsPerRound: 2, leastRounds: 1))
+        #expect(crashes.omission == .steps)
+        #expect(crashes.sequel(afterFaults: 2, elapsed: 0) == .recovery)
+        crashes.noteTestedRecovery()
+        #expect(crashes.omission == nil)
     }
 
     @Test("a slow restart ends it even before its least rounds, with steps left")
     func timeLimit() {
         let slow = sequels(to: [.newStep], secondsEach: 50)
-        #expect(slow.all == [.end] && slow.mayHaveMissedSteps)
+        #expect(slow.all == [.end] && slow.omission == .steps)
     }
 
     @Test(

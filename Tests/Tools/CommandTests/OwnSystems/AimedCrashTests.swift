@@ -45,6 +45,13 @@ struct AimedCrashTests {
         #expect(run.records.first?.untested?.contains("any two steps") == true, "\(run.result.testDescription)")
     }
 
+    @Test("a pass names a file whose writes no crash can be aimed at", .enabled(if: Tier.isAll))
+    func mappedMemory() async throws {
+        let run = try await OwnSystem.run(store("mapping"), Self.flags)
+        #expect(
+            run.records.first?.untested?.contains("'index' through mapped") == true, "\(run.result.testDescription)")
+    }
+
     @Test(
         "SQLite commits two files together only with a journal", .enabled(if: Tier.isAll),
         arguments: ["journal", "wal"])

@@ -14,6 +14,7 @@
 
 import itertools
 import json
+import mmap
 import os
 import shutil
 import sqlite3
@@ -136,6 +137,10 @@ class Handler(BaseHTTPRequestHandler):
 
 if way == "folding":
     rewrite_all()
+if way == "mapping":
+    (folder / "index").write_bytes(bytes(8))
+    with (folder / "index").open("r+b") as index_file:
+        index = mmap.mmap(index_file.fileno(), 0)
 bank = open_bank() if way in ("journal", "wal") else None
 ThreadingHTTPServer.request_queue_size = 256
 ThreadingHTTPServer((os.environ["HOST"], int(os.environ["PORT"])), Handler).serve_forever()
