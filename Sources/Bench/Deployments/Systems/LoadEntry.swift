@@ -16,6 +16,8 @@ public struct LoadEntry: Sendable {
     /// The system whose clients make the load. It is one of ours, or an outside system.
     package private(set) var own: (any ClusterSystem.Type)?
     package private(set) var outside: OutsideKind?
+    /// The accounts that a verdict needs under faults; nil if the usual ones do.
+    package var accountsUnderFaults: Int?
     /// For Redis itself, the load of a single running server without TLS, as of any server of the protocol.
     package var plainRedis: CompiledLoad?
 

@@ -144,6 +144,11 @@ extension MatrixExpansion {
     /// Each loss of power leaves about thirty transfers in doubt, which the final balances must tell apart. Further
     /// losses may follow the window.
     func addAccounts(to one: inout TrialMatrix, of entries: [CatalogueEntry]) throws(ScenarioError) {
+        let needed = entries.compactMap { $0.client?.accountsUnderFaults }.max()
+        // Further accounts of a running bank may be in use.
+        if let needed, !matrix.faults.isEmpty, one.connect.isEmpty {
+            try one.setUnlessGiven(.keyCount, to: "\(needed)")
+        }
         let losses = matrix.faults.count(where: \.value.cutsPower)
         guard losses > 0, entries.allSatisfy(\.service.hasSummedWrites),
             entries.contains(where: { $0.file != nil })

@@ -38,6 +38,8 @@ extension OutsideEntry {
         var load = LoadEntry(
             service, usual.kind(make), kinds: kinds, defaultMix: mix, keyCount: usual.keyCount, compiled)
         if usual.isMaelstrom, file.service == .store { load = load.ignoring([.valueSize]) }
+        // Undoing a transfer in doubt could overdraw an account that has run empty.
+        if usual.promise == "compensated" { load.accountsUnderFaults = 1_024 }
         let descriptor = SystemDescriptor(
             name: file.name, family: family, summary: file.summary.isEmpty ? "a system of your own" : file.summary,
             source: file.source, options: file.allOptions, defaultNodes: file.nodes, nodeRange: SystemFile.nodeRange)

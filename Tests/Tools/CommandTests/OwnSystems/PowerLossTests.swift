@@ -260,15 +260,17 @@ struct PowerLossTests {
         }
     }
 
-    @Test("a user's bank gets more accounts")
-    func accounts() async throws {
+    @Test(
+        "a user's bank gets more accounts, and a saga under any fault",
+        arguments: [("atomic", "power-off all", "512"), ("atomic", "kill 0", "64"), ("compensated", "kill 0", "1024")])
+    func accounts(promise: String, fault: String, count: String) async throws {
         try await TemporaryFolder.with { folder in
-            try "{service: bank, promise: atomic, start: ./bank, client: {adapter: ./adapter}}"
+            try "{service: bank, promise: \(promise), start: ./bank, client: {adapter: ./adapter}}"
                 .write(to: folder.appending(path: "mine.yaml"), atomically: true, encoding: .utf8)
-            let faults = ["--fault", "1s power-off all for 1s"]
+            let faults = ["--fault", "1s \(fault) for 1s"]
             let result = try await Command.run(
                 ["run", "mine.yaml", "--dry-run", "--format", "json"] + faults, in: folder)
-            #expect(result.output.firstMatch(of: /"keyCount"\W+(\d+)/)?.1 == "512", "\(result.testDescription)")
+            #expect(result.output.firstMatch(of: /"keyCount"\W+(\d+)/)?.1 == count[...], "\(result.testDescription)")
         }
     }
 
