@@ -8,6 +8,11 @@ extension Trait where Self == ConditionTrait {
         return .enabled(if: missing.isEmpty, "it needs \(missing.joined(separator: ", ")); Tests/run installs that")
     }
 
+    /// Long tests share one place in CI, and take it in turn from commit to commit. `--all` runs them all.
+    package static func turn(_ turn: UInt, of turns: UInt) -> Self {
+        .enabled(if: Tier.isAll || Tier.hasTurn(turn, of: turns))
+    }
+
     /// Leaves a test out of a plain `swift test`, unless a filter has chosen it.
     package static var slow: Self {
         let isChosen = CommandLine.arguments.contains { $0.hasPrefix("--filter") }

@@ -9,4 +9,14 @@ struct SampleTests {
         #expect(picks.allSatisfy { Set($0).count == count })
         #expect(Set(picks.joined()).count == 7)
     }
+
+    @Test("each commit has one turn, and each turn meets every case", arguments: 2...6)
+    func turns(count: UInt) {
+        let pairs = (UInt(0)..<10_000).flatMap { rotation in
+            (1...count).filter { Tier.hasTurn($0, of: count, rotation: rotation) }.map {
+                [$0] + Tier.sample(1, of: Array(1...count), rotation: rotation)
+            }
+        }
+        #expect(pairs.count == 10_000 && Set(pairs).count == count * count)
+    }
 }

@@ -78,7 +78,7 @@ struct LibraryTests {
         #expect(own.verdict.isCorrect && own.extra("balance_max_over_mean") != nil && own.extra("lookup_ns") == nil)
     }
 
-    @Test("a cut between clients and servers shows a library that counts only those in reach")
+    @Test("a cut between clients and servers shows a library that counts only those in reach", .turn(1, of: 4))
     func partition() async throws {
         let run = try await OwnSystem.run(
             file("lock", "exclusive", way: "reachable", nodes: 3),
@@ -88,7 +88,7 @@ struct LibraryTests {
     }
 
     @Test(
-        "a client that is cut off from its only server takes its library along",
+        "a client that is cut off from its only server takes its library along", .turn(2, of: 4),
         arguments: [("fails-open", Int32(4))] + (Tier.isAll ? [("none", 0)] : []), Tier.sample(1, of: ["c0", "0,c0"]))
     func stranded(library: (way: String, status: Int32), side: String) async throws {
         let run = try await OwnSystem.run(
@@ -138,7 +138,7 @@ struct LibraryTests {
         #expect(verb == "pause" || !run.result.output.contains("two holders"))
     }
 
-    @Test("a killed client that stays dead waits for nothing")
+    @Test("a killed client that stays dead waits for nothing", .turn(3, of: 4))
     func deadClient() async throws {
         let run = try await OwnSystem.run(
             file("lock", "exclusive", way: "none"),
@@ -149,7 +149,7 @@ struct LibraryTests {
         #expect(record.arrivals.inFlightAtEnd == 0 && record.verdict.isCorrect, "\(run.result.testDescription)")
     }
 
-    @Test("a release that ignores the owner shows under a light load too")
+    @Test("a release that ignores the owner shows under a light load too", .turn(4, of: 4))
     func blindRelease() async throws {
         let run = try await OwnSystem.run(
             file("lock", "exclusive", way: "blind"),

@@ -80,7 +80,7 @@ struct OwnSystemVerdictTests {
     }
 
     @Test(
-        "a server that loses its data in a crash, and then serves no read, proves nothing",
+        "a server that loses its data in a crash, and then serves no read, proves nothing", .turn(2, of: 2),
         arguments: [OwnSystem(lie: "blind"), OwnSystem(client: .maelstrom, service: "transactions", lie: "blind")])
     func blindAfterRestart(_ system: OwnSystem) async throws {
         let run = try await system.run(
@@ -103,7 +103,7 @@ struct OwnSystemVerdictTests {
         #expect(run.result.status == 4, "\(run.result.testDescription)")
     }
 
-    @Test("a lock server that doesn't come back from a late restart doesn't pass")
+    @Test("a lock server that doesn't come back from a late restart doesn't pass", .turn(1, of: 2))
     func lateRestart() async throws {
         let run = try await OwnSystem(service: "lock", lie: "no-return").run(
             "--duration 8s --warm-up 0s --timeout 200ms --fault '7.3s kill 0' --fault '7.4s restart 0'")

@@ -92,7 +92,7 @@ struct PowerLossTests {
     }
 
     @Test(
-        "each write of a batch must be durable at its answer, whether or not the log shows it",
+        "each write of a batch must be durable at its answer, whether or not the log shows it", .turn(1, of: 6),
         arguments: Tier.sample(
             1, of: ["sound", "eager", "buffered", "split"].flatMap { [$0, $0 + "-encoded"] } + ["eager-intent"]),
         Tier.sample(1, of: ["store", "lock"]))
@@ -114,7 +114,7 @@ struct PowerLossTests {
     }
 
     @Test(
-        "a server must not answer when it has waited too long for a sync",
+        "a server must not answer when it has waited too long for a sync", .turn(2, of: 6),
         arguments: Tier.sample(1, of: ["store", "lock"]))
     func slowSync(service: String) async throws {
         let way = "impatient"
@@ -203,7 +203,7 @@ struct PowerLossTests {
     }
 
     @Test(
-        "a lock server that syncs too early or not always loses a held lock",
+        "a lock server that syncs too early or not always loses a held lock", .turn(3, of: 6),
         arguments: Tier.sample(1, of: [("too-early", Int32(4)), ("skips", 4), ("fsync", 0)]))
     func locks(way: String, status: Int32) async throws {
         let run = try await OwnSystem.run(
@@ -214,7 +214,7 @@ struct PowerLossTests {
     }
 
     @Test(
-        "a server that skips syncs only under the load is no pass, also beside a file with O_SYNC",
+        "a server that skips syncs only under the load is no pass, also beside a file with O_SYNC", .turn(4, of: 6),
         arguments: Tier.sample(1, of: ["store", "lock"]))
     func unsyncedLoad(service: String) async throws {
         let way = "lazy-start"
@@ -227,7 +227,9 @@ struct PowerLossTests {
         #expect(verdict.isViolated || verdict.reason?.contains("no node synced") == true, "\(verdict)")
     }
 
-    @Test("deletes are tested though the load has none", arguments: Tier.sample(1, of: ["lazy-deletes", "fsync"]))
+    @Test(
+        "deletes are tested though the load has none", .turn(5, of: 6),
+        arguments: Tier.sample(1, of: ["lazy-deletes", "fsync"]))
     func deletes(way: String) async throws {
         let run = try await OwnSystem.run(
             storeWithDeletes(way),
@@ -236,7 +238,7 @@ struct PowerLossTests {
     }
 
     @Test(
-        "a checkpoint that is synced too early or too late is lost, also after a restart",
+        "a checkpoint that is synced too early or too late is lost, also after a restart", .turn(6, of: 6),
         arguments: Tier.sample(1, of: ["unflushed", "late", "sound"]))
     func checkpoint(way: String) async throws {
         let run = try await OwnSystem.run(

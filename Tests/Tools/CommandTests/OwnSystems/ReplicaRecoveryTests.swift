@@ -47,7 +47,7 @@ struct ReplicaRecoveryTests {
     }
 
     @Test(
-        "replicas that catch up are correct",
+        "replicas that catch up are correct", .turn(1, of: 5),
         arguments: Tier.sample(1, of: [cut, lateCommand, pauseCommand])
             + (Tier.isAll ? [crash, slowCrash, blackout, twoBlackouts, manyBlackouts] : []))
     func honest(flags: String) async throws {
@@ -138,7 +138,7 @@ struct ReplicaRecoveryTests {
     }
 
     @Test(
-        "with a built-in driver, a restarted node must serve too", .needs("etcd"),
+        "with a built-in driver, a restarted node must serve too", .turn(2, of: 5), .needs("etcd"),
         arguments: Tier.sample(1, of: [("key-value", "reads"), ("lock", "requests for locks")]))
     func builtInDriver(service: String, requests: String) async throws {
         let example = Command.package.appendingPathComponent("Documentation/examples/systems/etcd.yaml")
@@ -152,7 +152,7 @@ struct ReplicaRecoveryTests {
     }
 
     @Test(
-        "a restarted replica of Redis must follow its primary again", .needs("redis-server"),
+        "a restarted replica of Redis must follow its primary again", .turn(3, of: 5), .needs("redis-server"),
         arguments: ["$follow"]
             + Tier.sample(1, of: ["", "--replicaof 127.0.0.1 $PEER_PORT", "$follow --rename-command GET OTHER"]))
     func unusedReplica(flagsAfterRestart: String) async throws {
@@ -180,7 +180,7 @@ struct ReplicaRecoveryTests {
     }
 
     @Test(
-        "a replica that serves no reads must show its link to the primary", .needs("redis-server"),
+        "a replica that serves no reads must show its link to the primary", .turn(4, of: 5), .needs("redis-server"),
         arguments: Tier.sample(1, of: [true, false]))
     func unreadableReplica(followsAgain: Bool) async throws {
         let text = """
@@ -222,7 +222,7 @@ struct ReplicaRecoveryTests {
         #expect(losesKey ? verdict.reason?.contains("had different data") == true : verdict.isCorrect, "\(verdict)")
     }
 
-    @Test("behind Sentinels, a replica that never connects is missed", .needs("redis-server"))
+    @Test("behind Sentinels, a replica that never connects is missed", .turn(5, of: 5), .needs("redis-server"))
     func unlistedReplica() async throws {
         let text = """
             service: key-value

@@ -47,7 +47,7 @@ struct UnfinishedWriteTests {
     }
 
     @Test(
-        "a further loss doesn't hide a key or a lock that recovery has left stuck",
+        "a further loss doesn't hide a key or a lock that recovery has left stuck", .turn(1, of: 5),
         arguments: Tier.sample(1, of: ["store", "transactions", "locks"]))
     func stuckKey(service: String) async throws {
         let run = try await run(try #require(Self.services[service]), way: "locking")
@@ -56,13 +56,15 @@ struct UnfinishedWriteTests {
         #expect(reason?.contains(words) == true, "\(run.result.testDescription)")
     }
 
-    @Test("a staked lock doesn't keep a fencing counter alive", arguments: Tier.sample(1, of: ["forgetful", "sound"]))
+    @Test(
+        "a staked lock doesn't keep a fencing counter alive", .turn(2, of: 5),
+        arguments: Tier.sample(1, of: ["forgetful", "sound"]))
     func fencingCounter(way: String) async throws {
         let run = try await run(Self.locks, way: way, "--lease 20s")
         #expect(run.result.status == (way == "sound" ? 0 : 4), "\(run.result.testDescription)")
     }
 
-    @Test("nor does it keep one alive across a kill", arguments: ["forgetful", "sound"])
+    @Test("nor does it keep one alive across a kill", .turn(3, of: 5), arguments: ["forgetful", "sound"])
     func fencingCounterOfKill(way: String) async throws {
         let run = try await OwnSystem.run(
             file(Self.locks, way: way),
@@ -82,7 +84,9 @@ struct UnfinishedWriteTests {
         #expect(run.result.status == (way == "sound" ? 0 : 4), "\(run.result.testDescription)")
     }
 
-    @Test("no lock is held until a repeated command has ended", arguments: Tier.sample(1, of: ["forgetful", "sound"]))
+    @Test(
+        "no lock is held until a repeated command has ended", .turn(4, of: 5),
+        arguments: Tier.sample(1, of: ["forgetful", "sound"]))
     func fencingCounterOfCommand(way: String) async throws {
         let run = try await OwnSystem.run(
             file(Self.locks, way: way),
@@ -92,7 +96,9 @@ struct UnfinishedWriteTests {
         #expect(run.result.status == (way == "sound" ? 0 : 4), "\(run.result.testDescription)")
     }
 
-    @Test("nor does a grant repair it between two restarts", arguments: Tier.sample(1, of: ["shedding", "sound"]))
+    @Test(
+        "nor does a grant repair it between two restarts", .turn(5, of: 5),
+        arguments: Tier.sample(1, of: ["shedding", "sound"]))
     func fencingCounterOfTwoKills(way: String) async throws {
         let run = try await OwnSystem.run(
             file(Self.locks, way: way),
