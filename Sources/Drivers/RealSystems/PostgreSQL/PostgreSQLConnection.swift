@@ -27,10 +27,21 @@ final class PostgreSQLConnection: Connection {
         var isMissingTable: Bool { code == "42P01" }
     }
 
+    /// A connection that nobody uses any more. It ends with this object.
+    private final class Lingering {
+        private let handle: OpaquePointer
+
+        init(_ handle: OpaquePointer) { self.handle = handle }
+
+        deinit { pq.PQfinish(handle) }
+    }
+
     /// The `application_name` of a direct connection.
     let name: String
     /// Returns why the connection must not be used. It is asked before connecting, and again with the greeting.
     var objection: (PostgreSQLGreeting?) -> Failure? = { _ in nil }
+    /// Whether its socket stays open for another timeout, if it ends within a statement in a pool.
+    var mayLinger: () -> Bool = { false }
     /// Nil for a managed server.
     private(set) var greeting: PostgreSQLGreeting?
     /// Whether other clients may get the server's session. Then nothing must outlast a transaction.
@@ -285,6 +296,9 @@ final class PostgreSQLConnection: Connection {
 
     override func release() {
         unwatch()
-        if let handle = handle.take() { pq.PQfinish(handle) }
+        guard let handle = handle.take() else { return }
+        let isWaiting = isPooled && pq.PQtransactionStatus(handle) == PQTRANS_ACTIVE
+        guard isWaiting, !seat.hasLeft, mayLinger() else { return pq.PQfinish(handle) }
+        seat.hub.after(seat.hub.timeout) { [lingering = Lingering(handle)] in withExtendedLifetime(lingering) {} }
     }
 }

@@ -7,6 +7,9 @@ import UserText
 extension PostgreSQLServers {
     private var users: Int { plan.clients * plan.inFlight }
 
+    /// The size of a pool that the user has named, unless it has more sessions than the load has users.
+    var smallPool: Int? { allowance.poolSize.flatMap { $0 <= users ? $0 : nil } }
+
     /// One connection watches the server's growth.
     private var watchers: Int { schema == .locks ? 0 : 1 }
 
@@ -29,7 +32,7 @@ extension PostgreSQLServers {
 
     /// A pooler doesn't tell the size of its pool, and may open a session for each client. It keeps them after the load.
     private func checkConnections(on server: Int, shares: Int, isPooled: Bool, _ control: Control) throws {
-        let pool = isPooled ? allowance.poolSize.flatMap { $0 <= users ? $0 : nil } : nil
+        let pool = isPooled ? smallPool : nil
         // The pool's open sessions count as others', since they look like direct ones from the pooler's host.
         for quota in try connectionQuotas(on: server, control) {
             guard
@@ -42,7 +45,8 @@ extension PostgreSQLServers {
     }
 
     /// The number of the load's sessions from which on no client connects. All users may connect at once just below it.
-    func sessionLimit(on server: Int, shares: Int, _ control: Control) throws -> Int {
+    func sessionLimit(on server: Int, shares: Int, isPooled: Bool, _ control: Control) throws -> Int {
+        let users = (isPooled ? smallPool : nil) ?? users
         let room = try connectionQuotas(on: server, control).map(\.room).min() ?? 0
         let needed = shares * (users + watchers)
         // The stakes of locks and the check of a bank have sessions of their own.

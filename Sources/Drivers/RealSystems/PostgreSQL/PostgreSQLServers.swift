@@ -28,6 +28,8 @@ final class PostgreSQLServers: ServerGroup {
         var sessionLimit = Int.max
         /// No client connects before this time.
         var barredUntil: UInt64 = 0
+        /// Until when each connection stays open that has given up a statement in a pool.
+        var lingering: [UInt64] = []
     }
 
     private struct State {
@@ -119,6 +121,7 @@ final class PostgreSQLServers: ServerGroup {
             let name = "\(tag)\(connections.add(1, ordering: .relaxed).newValue)"
             let connection = connection(seat, to: server, name: name, session)
             connection.objection = { [self] in objection(to: $0, of: server) }
+            connection.mayLinger = { [self] in mayLinger(at: server) }
             return connection
         }
         // A server starts a process for each attempt, even while it recovers.
@@ -154,6 +157,21 @@ final class PostgreSQLServers: ServerGroup {
             guard greeting.loadSessions >= state.members[server].sessionLimit else { return nil }
             state.members[server].barredUntil = now + .seconds(1)
             return crowded
+        }
+    }
+
+    /// Whether a connection that gives up a statement should keep its place in the pool for another timeout.
+    ///
+    /// A pooler replaces its session, while the old one goes on waiting. So all statements in the pool's queue would
+    /// get a session of their own, just before their timeouts.
+    private func mayLinger(at server: Int) -> Bool {
+        guard let smallPool else { return false }
+        let now = MonotonicClock.now()
+        return state.withLock { state in
+            state.members[server].lingering.removeAll { $0 <= now }
+            guard state.members[server].lingering.count < smallPool else { return false }
+            state.members[server].lingering.append(now + plan.timeoutNanoseconds)
+            return true
         }
     }
 
@@ -247,7 +265,7 @@ final class PostgreSQLServers: ServerGroup {
                 SELECT oid FROM pg_namespace WHERE nspname = current_schema()
                 """
             let namespace = try run(query, on: server, control)
-            let limit = greeting.isPooled ? Int.max : try sessionLimit(on: server, shares: shares, control)
+            let limit = try sessionLimit(on: server, shares: shares, isPooled: greeting.isPooled, control)
             let member = Member(qualifier: namespace.first ?? "", sessionLimit: limit)
             state.withLock { state in
                 for place in canFailOver ? Array(endpoints.indices) : [server] { state.members[place] = member }

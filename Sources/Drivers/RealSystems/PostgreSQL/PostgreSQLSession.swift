@@ -57,11 +57,14 @@ struct PostgreSQLGreeting: Sendable {
     /// The sessions that the load has on the server.
     let loadSessions: Int
 
+    /// A pooler's session lacks the load's name. It counts while it runs a statement of the load, or its role's commit.
     static func query(tag: String) -> String {
         """
         SELECT pg_backend_pid() AS process; SHOW transaction_read_only;
         SELECT extract(epoch FROM pg_postmaster_start_time()) AS identity;
-        SELECT (SELECT count(*) FROM pg_stat_activity WHERE position('\(tag)' IN application_name) = 1) AS sessions
+        SELECT (SELECT count(*) FROM pg_stat_activity WHERE position('\(tag)' IN application_name) = 1
+            OR state = 'active' AND pid <> pg_backend_pid() AND usename = session_user AND (position('\(tag)' IN query) > 0
+                OR query = 'COMMIT' AND query_start < now() - interval '100ms')) AS sessions
         """
     }
 

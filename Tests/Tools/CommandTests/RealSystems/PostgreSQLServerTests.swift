@@ -196,6 +196,24 @@ struct PostgreSQLServerTests {
         }
     }
 
+    @Test(
+        "nor do they pile up behind a pooler, which replaces each session that a client gives up",
+        .enabled(if: Tier.isAll), arguments: [("", 8), (",pool-size=2", 64)])
+    func stalledPool(option: String, clients: Int) async throws {
+        try await OwnServers.with { own in
+            let server = try await OwnPostgreSQL(own, settings: ["max_connections=40"])
+            try await server.stallWrites()
+            let pooler = try await OwnPostgreSQL(
+                pooling: server, mode: "transaction", settings: ["default_pool_size=2"])
+            let stalled = try await run(
+                "postgresql[event-triggers=on\(option)]", at: pooler.address(),
+                "--clients \(clients) --key-count 4 --mix put=1 --warm-up 0s --duration 12s --timeout 500ms")
+            let sessions = Int(try await server.run("SELECT count(*) FROM pg_stat_activity WHERE query ~ '^INSERT'"))
+            #expect((3...30).contains(sessions ?? 0), "\(stalled.result.testDescription)")
+            #expect(try await own.shell("grep 'too many clients' log; true") == "")
+        }
+    }
+
     @Test("clients follow a switchover, and the table is dropped on the new primary", .enabled(if: Tier.isAll))
     func switchover() async throws {
         try await OwnServers.with { own in
