@@ -80,7 +80,8 @@ struct SweepConclusion {
     }
 
     private func balance(of line: Sweep.Line) -> String {
-        let isEven = { (row: ResultRow) in figure.value(of: row).map { $0 <= Self.alike } == true }
+        // The table has two decimals.
+        let isEven = { (row: ResultRow) in figure.value(of: row).map { $0 < Self.alike + 0.005 } == true }
         let even = "gave no node over 1.10 times its share"
         if line.rows.allSatisfy(isEven) { return "\(even) throughout" }
         if let first = line.rows.reversed().prefix(while: isEven).last { return "\(even) from \(place(first)) on" }
