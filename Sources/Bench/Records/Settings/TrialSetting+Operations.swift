@@ -85,7 +85,8 @@ extension TrialSetting {
     package static let lease = TrialSetting(
         name: "lease", appliesTo: \.hasConnections,
         reading: .init(into: \.workload.leaseNanoseconds) { $0.duration(1_000_000...3_600_000_000_000) },
-        help: "How long a lock's lease lasts.", usual: "10s", example: "500us, 10ms, 10s", isLoad: true,
+        help: "How long a lock's lease lasts.", usual: "10s, or 1s if a system file's holder is struck",
+        example: "500us, 10ms, 10s", isLoad: true,
         values: { words($0.workload.leaseNanoseconds, unless: $0.usualLeaseNanoseconds) },
         cell: {
             cellWords(

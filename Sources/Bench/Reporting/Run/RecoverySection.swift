@@ -54,7 +54,9 @@ enum RecoverySection {
         guard LockSafetyTable(records) == nil else { return [] }
         let clauses = records.filter { !$0.plan.faults.isEmpty }.compactMap { record -> String? in
             guard let count = record.extra("lock_overlaps"), count >= 1, !record.verdict.isViolated else { return nil }
-            return "\(times(Int(min(count, 1e15)))) in trial \(record.plan.number) (\(record.plan.variant))"
+            let lease = HumanUnits.duration(Double(record.plan.workload.leaseNanoseconds))
+            let name = record.plan.variant + (record.plan.isUsersOwn ? ", with a lease of \(lease)" : "")
+            return "\(times(Int(min(count, 1e15)))) in trial \(record.plan.number) (\(name))"
         }
         guard !clauses.isEmpty else { return [] }
         let text =

@@ -67,7 +67,7 @@ struct SingleRun {
             row.firstFault.map { effect(of: $0, unlessHarmless: outage.noOutage) }, kindOfOutage, lostRequests,
             hiddenStall, laterFaults, outage.overload,
             hasAnomalies ? conclusion(.anomalies).anomalies.map { "\($0) Its promise allows that." } : nil,
-            wrongSums,
+            wrongSums, leaseOfViolation,
         ]
         return texts.compactMap(\.self).map { Sentence(text: $0) }
     }
@@ -84,6 +84,13 @@ struct SingleRun {
         guard !record.plan.faults.isEmpty, let wait = record.waitForLostRequests else { return nil }
         return
             "Some requests from an outage got no answer, and their users waited \(HumanUnits.duration(Double(wait)))."
+    }
+
+    /// A hold's length looks harmless without it.
+    private var leaseOfViolation: String? {
+        guard row.plan.family == .locks, row.plan.isUsersOwn, row.verdict.isViolated else { return nil }
+        let lease = HumanUnits.duration(Double(row.plan.workload.leaseNanoseconds))
+        return "The load asked for leases of \(lease). A hold counts only until its lease ends."
     }
 
     private var wrongSums: String? {
