@@ -31,6 +31,9 @@ extern long syscall(long number, ...);
 // Each write or send except on the standard streams, and each change of a name in a folder.
 #define CSECCOMP_REQUESTS 8u
 
+// RWF_DSYNC | RWF_SYNC.
+#define CSECCOMP_SYNCING_FLAGS 6u
+
 // Only x86-64 has these calls.
 #ifndef SYS_open
 #define SYS_open 0xFFFFFFF0
@@ -39,14 +42,18 @@ extern long syscall(long number, ...);
 #define SYS_rename 0xFFFFFFF3
 #define SYS_link 0xFFFFFFF4
 #define SYS_rmdir 0xFFFFFFF5
+#define SYS_mkdir 0xFFFFFFF6
+#define SYS_symlink 0xFFFFFFF7
 #endif
 
 #define CSECCOMP_ON(number, action) BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, number, 0, 1), BPF_STMT(BPF_RET | BPF_K, action)
-#define CSECCOMP_ON_FLAGS(number, argument, flags, action)                                   \
+#define CSECCOMP_ON_FLAGS_ELSE(number, argument, flags, action, otherwise)                   \
     BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, number, 0, 4),                                       \
         BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, args[argument])),   \
         BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, flags, 0, 1), BPF_STMT(BPF_RET | BPF_K, action), \
-        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)
+        BPF_STMT(BPF_RET | BPF_K, otherwise)
+#define CSECCOMP_ON_FLAGS(number, argument, flags, action) \
+    CSECCOMP_ON_FLAGS_ELSE(number, argument, flags, action, SECCOMP_RET_ALLOW)
 #define CSECCOMP_ON_OWN_DESCRIPTOR(number, action)                                    \
     BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, number, 0, 4),                                \
         BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, args[0])),   \
@@ -56,8 +63,8 @@ extern long syscall(long number, ...);
 // From now on these calls of the calling thread and of the processes that it starts wait until they are released.
 // Returns the descriptor that announces them, or -1.
 static inline int cseccomp_watch(unsigned groups) {
-    // O_WRONLY | O_RDWR, MS_SYNC, and RWF_DSYNC | RWF_SYNC.
-    enum { writing = 3, waiting = 4, synchronous = 6 };
+    // O_WRONLY | O_RDWR, and MS_SYNC.
+    enum { writing = 3, waiting = 4 };
     uint32_t syncs = groups & CSECCOMP_SYNCS ? SECCOMP_RET_USER_NOTIF : SECCOMP_RET_ALLOW;
     uint32_t sockets = groups & CSECCOMP_SOCKETS ? SECCOMP_RET_USER_NOTIF : SECCOMP_RET_ALLOW;
     uint32_t others = groups & CSECCOMP_DURABILITY ? SECCOMP_RET_USER_NOTIF : SECCOMP_RET_ALLOW;
@@ -88,6 +95,12 @@ static inline int cseccomp_watch(unsigned groups) {
         CSECCOMP_ON_OWN_DESCRIPTOR(SYS_pwritev, requests),
         CSECCOMP_ON_OWN_DESCRIPTOR(SYS_sendfile, requests),
         CSECCOMP_ON(SYS_copy_file_range, requests),
+        CSECCOMP_ON(SYS_splice, requests),
+        CSECCOMP_ON(SYS_fallocate, requests),
+        CSECCOMP_ON(SYS_mkdir, requests),
+        CSECCOMP_ON(SYS_mkdirat, requests),
+        CSECCOMP_ON(SYS_symlink, requests),
+        CSECCOMP_ON(SYS_symlinkat, requests),
         CSECCOMP_ON(SYS_unlink, requests),
         CSECCOMP_ON(SYS_unlinkat, requests),
         CSECCOMP_ON(SYS_rename, requests),
@@ -99,7 +112,7 @@ static inline int cseccomp_watch(unsigned groups) {
         CSECCOMP_ON_FLAGS(SYS_open, 1, writing, others),
         CSECCOMP_ON_FLAGS(SYS_openat, 2, writing, others),
         CSECCOMP_ON_FLAGS(SYS_msync, 2, waiting, others),
-        CSECCOMP_ON_FLAGS(SYS_pwritev2, 5, synchronous, others),
+        CSECCOMP_ON_FLAGS_ELSE(SYS_pwritev2, 5, CSECCOMP_SYNCING_FLAGS, others, requests),
         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
     };
     struct sock_fprog program = {sizeof steps / sizeof steps[0], steps};
@@ -155,12 +168,13 @@ static inline enum cseccomp_kind cseccomp_kind_of(const struct seccomp_data *dat
     switch ((uint32_t)data->nr) {
     case SYS_fsync: case SYS_fdatasync: return CSECCOMP_FSYNC;
     case SYS_msync: return CSECCOMP_MSYNC;
-    case SYS_pwritev2: return CSECCOMP_SYNCED_WRITE;
+    case SYS_pwritev2: return data->args[5] & CSECCOMP_SYNCING_FLAGS ? CSECCOMP_SYNCED_WRITE : CSECCOMP_WRITE;
     case SYS_connect: return CSECCOMP_CONNECT;
     case SYS_bind: return CSECCOMP_BIND;
     case SYS_write: case SYS_writev: case SYS_pwrite64: case SYS_pwritev: case SYS_sendfile: case SYS_copy_file_range:
-    case SYS_sendto: case SYS_sendmsg: case SYS_sendmmsg: return CSECCOMP_WRITE;
+    case SYS_splice: case SYS_fallocate: case SYS_sendto: case SYS_sendmsg: case SYS_sendmmsg: return CSECCOMP_WRITE;
     case SYS_unlink: case SYS_unlinkat: case SYS_rename: case SYS_renameat: case SYS_renameat2:
+    case SYS_mkdir: case SYS_mkdirat: case SYS_symlink: case SYS_symlinkat:
     case SYS_link: case SYS_linkat: case SYS_rmdir: return CSECCOMP_CHANGE_OF_NAME;
     case SYS_open: case SYS_creat: case SYS_openat: return CSECCOMP_OPEN;
     case SYS_openat2: return CSECCOMP_OPEN_HOW;
@@ -182,7 +196,7 @@ static inline int cseccomp_next(int listener, struct cseccomp_call *call) {
         call->address = given[0];
         call->length = given[1];
     }
-    if (number == SYS_copy_file_range) call->descriptor = (int)given[2];
+    if (number == SYS_copy_file_range || number == SYS_splice) call->descriptor = (int)given[2];
     if (number == SYS_fsync || number == SYS_fdatasync) call->flags = number == SYS_fdatasync;
     if (number == SYS_ftruncate || number == SYS_truncate) call->length = given[1];
     if (number == SYS_open || number == SYS_creat || number == SYS_truncate) {

@@ -118,7 +118,8 @@ final class CrashAim: CallWatcher {
 
     func noteMappedFiles(of processes: [pid_t]) {
         let paths = processes.flatMap { (try? WritableFiles.mappedFiles(of: $0)) ?? [] }
-        guard let path = paths.first(where: { !$0.hasPrefix("/dev/") }) else { return }
+        // Shared memory holds no lasting state.
+        guard let path = paths.first(where: { !$0.hasPrefix("/dev/") && !$0.hasSuffix("-shm") }) else { return }
         unseenWrites.set("a node writes to '\(path.split(separator: "/").last ?? "")' through mapped memory")
     }
 
@@ -134,6 +135,7 @@ final class CrashAim: CallWatcher {
 
     func take(_ call: HeldCall) -> Bool {
         if call.facts.kind == CSECCOMP_RING { unseenWrites.set("a node may write through io_uring") }
+        if call.facts.kind == CSECCOMP_SUBMIT { unseenWrites.set("a node may write through io_submit") }
         guard let step = step(of: call) else { return false }
         var isHeld = false
         state.update { state in
@@ -154,7 +156,8 @@ final class CrashAim: CallWatcher {
 
     private func step(of call: HeldCall) -> StepGaps.Step? {
         if call.facts.kind == CSECCOMP_TRUNCATE || (call.openFlags ?? 0) & O_TRUNC != 0 { return .truncation }
-        guard call.facts.kind == CSECCOMP_WRITE, let link = AtomicFile.linkTarget(call.descriptorLink) else {
+        let isWrite = call.facts.kind == CSECCOMP_WRITE || call.facts.kind == CSECCOMP_SYNCED_WRITE
+        guard isWrite, let link = AtomicFile.linkTarget(call.descriptorLink) else {
             return call.writeTarget == .nameOfFile ? .name : nil
         }
         guard link.hasPrefix("socket:") else { return link.hasPrefix("/") ? .file(link) : nil }
