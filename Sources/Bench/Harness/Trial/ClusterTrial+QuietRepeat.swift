@@ -87,7 +87,8 @@ extension ClusterTrial {
                 if let steps = trial.untestedSteps, Assessment.record(of: seen).verdict.isCorrect {
                     seen.note(untested: steps)
                 }
-                seen.evidence = trial.keepEvidence(of: seen)
+                let hasDeadNode = repetition.failedRestart != nil && seen.defect == nil
+                seen.evidence = trial.keepEvidence(of: hasDeadNode ? repetition : seen)
             }
         } catch {
             seen.quietRepeat?.gap = "\(error)"

@@ -10,6 +10,11 @@ struct StepGaps: Sendable {
         /// A send to anything but a client, with the name of its socket.
         case message(String)
         case answer
+
+        /// Whether it claims the node's folder. A server may take an empty claim for another's, and refuse to start.
+        var isClaim: Bool {
+            if case .file(let path) = self { path.hasSuffix(".pid") || path.hasSuffix(".lock") } else { false }
+        }
     }
 
     fileprivate struct Gap: Hashable {
@@ -84,8 +89,9 @@ struct StepGaps: Sendable {
 
     mutating func noteStart(of member: Int) { serving.remove(member) }
 
-    /// Takes a thread's next step. Returns nil between two answers, where nothing can be half done.
+    /// Takes a thread's next step. Returns nil where no data can be half written, as between two answers.
     mutating func gap(before step: Step, of thread: UInt32, in member: Int) -> Sighting? {
+        guard serving.contains(member) || !step.isClaim else { return nil }
         let earlier = latest[thread] ?? (.answer, 0)
         var repeats = step == earlier.step ? earlier.repeats + 1 : 0
         if repeats == Self.longestRun { repeats -= 2 }

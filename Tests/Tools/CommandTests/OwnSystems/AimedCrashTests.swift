@@ -45,6 +45,16 @@ struct AimedCrashTests {
         #expect(run.records.first?.untested?.contains("any two steps") == true, "\(run.result.testDescription)")
     }
 
+    @Test(
+        "a node that a crash leaves unable to start is quoted, but no crash cuts its process ID off",
+        .enabled(if: Tier.isAll), arguments: ["versioning", "claiming"])
+    func failedStart(way: String) async throws {
+        let run = try await OwnSystem.run(store(way), Self.flags)
+        let text = run.result.testDescription
+        let isQuoted = text.contains("didn't stay up after a crash") && text.contains("version is empty")
+        #expect(way == "claiming" ? run.records.first?.verdict.isCorrect == true : isQuoted, "\(text)")
+    }
+
     @Test("a pass names a file whose writes no crash can be aimed at", .enabled(if: Tier.isAll))
     func mappedMemory() async throws {
         let run = try await OwnSystem.run(store("mapping"), Self.flags)

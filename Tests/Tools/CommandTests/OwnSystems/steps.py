@@ -3,6 +3,8 @@
 - renaming: a store that writes a new file, and renames it. It is sound.
 - truncating: it empties the key's file before it writes the value.
 - copying: it copies a new file over the key's, within the kernel.
+- claiming: as `renaming`, and it refuses to start beside an empty file with its process ID. It is sound.
+- versioning: the same with a file that names its format, and that each start writes again.
 - mapping: as `renaming`, and it keeps a file mapped for writing.
 - deferring: it answers before it writes.
 - checkpointing: after every 500 writes, it empties all files and writes them again.
@@ -137,6 +139,11 @@ class Handler(BaseHTTPRequestHandler):
 
 if way == "folding":
     rewrite_all()
+if way in ("claiming", "versioning"):
+    mark = folder / ("server.pid" if way == "claiming" else "version")
+    if mark.exists() and not mark.read_text():
+        raise SystemExit(f"{mark.name} is empty")
+    mark.write_text("1")
 if way == "mapping":
     (folder / "index").write_bytes(bytes(8))
     with (folder / "index").open("r+b") as index_file:
