@@ -23,8 +23,10 @@ extension Observations {
     package mutating func add(quietRepeat other: Observations, disturbance: String?) {
         let faults = other.faults.map { $0.delayed(by: other.windowStart - windowStart) }
         isInterrupted = isInterrupted || other.isInterrupted
-        guard other.history?.verdicts.contains(where: \.verdict.isViolated) != true else {
+        let ofDrivers = other.servers?.verdicts ?? []
+        guard !((other.history?.verdicts ?? []) + ofDrivers).contains(where: \.verdict.isViolated) else {
             history = other.history
+            servers?.verdicts = ofDrivers
             leaders = []
             quietRepeat = QuietObservation(faults: faults, gap: nil)
             quietRepeat?.isCause = true
@@ -34,7 +36,8 @@ extension Observations {
         unstaked.load?.heldAcross = nil
         // Counters that begin at a lock's creation time look like a shared one under so many new locks.
         let doubtAboutTokens = other.measured.plan.hasBusyHolders ? nil : other.history?.fencing?.reason
-        let gap = other.failedRestart ?? Evidence(unstaked, Assessment.facts(in: unstaked)).gap ?? doubtAboutTokens
+        let doubt = doubtAboutTokens ?? ofDrivers.lazy.compactMap(\.verdict.reason).first
+        let gap = other.failedRestart ?? Evidence(unstaked, Assessment.facts(in: unstaked)).gap ?? doubt
         quietRepeat = QuietObservation(
             faults: (quietRepeat?.faults ?? []) + faults,
             gap: gap ?? disturbance ?? lackOfSign(in: other))

@@ -213,6 +213,11 @@ struct QuietRepeatTests {
         #expect(try verdict(disturbance: "some locks were never released").isUnknown)
         #expect(try verdict { $0.faults[0].failure = "node 0 was down" }.isUnknown)
         #expect(try verdict { $0.load?.lacksRewrites = true }.isUnknown)
+        for found in [Verdict.violated(Counterexample(summary: "two holders")), .unknown(reason: "odd lists")] {
+            let ofDriver = JudgedProperty(property: "of a driver", verdict: found, basis: "")
+            let judged = try verdict { $0.servers?.verdicts = [ofDriver] }
+            #expect(found.isViolated ? judged.isViolated : judged.isUnknown)
+        }
         #expect(try verdict { $0.history?.verdicts[0].verdict = .violated(Counterexample(summary: "fell")) }.isViolated)
     }
 }
