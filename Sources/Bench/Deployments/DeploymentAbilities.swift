@@ -45,8 +45,8 @@ public struct DeploymentAbilities {
     package var nextLoss: (() -> LossRole?)?
     /// Holds one of the members between two steps of its work, for its kill. Nil if their calls can't be seen.
     package var aimCrash: ((_ members: [NodeID], _ inRecovery: Bool) -> CrashTarget)?
-    /// Says how a member has written without a call that such a hold could meet; nil if none was seen to.
-    package var unseenWrites: (() -> String?)?
+    /// Says why such a hold can't meet some steps; nil if no such step was seen.
+    package var stepsOutOfReach: (() -> String?)?
     /// Is called just before a user's command starts.
     package var expectCommand: (() -> Void)?
     /// The words that run a command where it reaches the members, if they have a network of their own.

@@ -33,6 +33,29 @@ struct StepGapsTests {
         #expect(crashes(demand: .untested) { _ in [.file("/log"), .file("/log")] } == [0, 1])
     }
 
+    @Test("work that a node does only while another is down counts as untested", arguments: [false, true])
+    func takeover(isUsual: Bool) {
+        var gaps = StepGaps(tellsMembersApart: false)
+        let compaction: [StepGaps.Step] = [.answer, .truncation, .file("/log")]
+        for step in isUsual ? compaction : [.answer] { _ = gaps.gap(before: step, of: 1, in: 0) }
+        gaps.noteKill(of: 0)
+        for step in compaction { _ = gaps.gap(before: step, of: 2, in: 1) }
+        gaps.noteStart(of: 0)
+        #expect(gaps.hasUntestedTakeover != isUsual)
+    }
+
+    @Test("a step that only a later recovery has gets a crash at once, and only one")
+    func laterRecovery() {
+        var gaps = StepGaps(tellsMembersApart: false)
+        let crashes = ["/log", "/log", "/ledger", "/ledger"].enumerated().map { start, file in
+            _ = gaps.gap(before: .truncation, of: UInt32(start), in: 0)
+            return gaps.gap(before: .file(file), of: UInt32(start), in: 0).flatMap {
+                gaps.takeCrash(in: $0, .ofRecovery)
+            }
+        }
+        #expect(crashes == [.newStep, nil, .newStep, nil])
+    }
+
     @Test("temporary files with ever new names count as one")
     func temporaryFiles() {
         let places = crashes(demand: .untested) { [.file("/tmp" + String(repeating: "x", count: $0)), .name, .answer] }

@@ -53,7 +53,7 @@ extension ClusterTrial {
             return untested + "that needs a seccomp filter, and 'watch-connections' is off or the kernel has none"
         }
         guard plan.crashSeries?.faultsPerRound != plan.faults.count else { return nil }
-        if let writes = deployment.abilities.unseenWrites?() { return untested + writes }
+        if let reason = deployment.abilities.stepsOutOfReach?() { return untested + reason }
         switch schedule.omission {
         case .steps:
             return untested + "some steps were left when the series had reached its time or its number of crashes"

@@ -9,8 +9,13 @@ extension QuietRepeat {
     private static let readsPerWrite = 19.0
     /// Replicas that may lag are compared only at the end, so such a key must not be written again at all.
     private static let keysOfLaggingReplicas = 100_000
+    /// A recovery may skip the first write after a checkpoint, so most keys must not be written again until the next.
+    private static let keysOfCheckpoints = (count: 10_000, hot: 16.0, shareOfHot: 0.25)
+    /// A slower store would take too long to load and read so many keys.
+    private static let operationsOfFastStore: UInt64 = 2_000
 
-    static func ofStore(after seen: Observations) -> [QuietRepeat] {
+    /// - Parameter operations: those of the trial's window.
+    static func ofStore(after seen: Observations, operations: UInt64) -> [QuietRepeat] {
         var trial = seen.measured.plan
         // Further losses of power follow anyway, and a restart may need the user's command.
         guard trial.family == .consensus, !trial.losesPower, !trial.hasCommands, trial.repetition == 1 else {
@@ -32,6 +37,11 @@ extension QuietRepeat {
         if trial.isSteadyLoad, trial.population == nil {
             loaded.plan.arrival = trial.arrival
             loaded.plan.inFlight = trial.inFlight
+        }
+        let keys = keysOfCheckpoints
+        if operations >= operationsOfFastStore, trial.workload.keyCount < keys.count {
+            loaded.plan.workload.keyCount = keys.count
+            loaded.plan.workload.keys = .hotspot(fraction: keys.hot / Double(keys.count), share: keys.shareOfHot)
         }
         return [reading.aimed(at: .requests), loaded.aimed(at: .rareWork)]
     }

@@ -43,11 +43,14 @@ struct QuietRepeat {
             return []
         }
         var repeats = ofCounter(after: seen, isSearch: isSearch) + ofLeases(after: seen, isSearch: isSearch)
-        if !isSearch { repeats += ofTransfers(after: seen, isBank: isBank) + ofStore(after: seen) }
+        let operations = seen.draft.allOperations.completed
+        if !isSearch {
+            repeats += ofTransfers(after: seen, isBank: isBank) + ofStore(after: seen, operations: operations)
+        }
         guard !repeats.isEmpty else { return [] }
         let record = Assessment.record(of: seen)
         for place in repeats.indices {
-            repeats[place].plan.crashSeries?.operationsOfWindow = record.allOperations.completed
+            repeats[place].plan.crashSeries?.operationsOfWindow = operations
         }
         return record.verdict.isCorrect ? repeats : []
     }

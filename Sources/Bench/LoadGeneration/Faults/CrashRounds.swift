@@ -1,12 +1,14 @@
 import Records
 
 /// Follows a ``CrashSeries``, and tells what comes after each round.
+///
+/// Any restart may get a crash within its recovery, since only some crashes leave half-done work to recover.
 struct CrashRounds {
-    enum Sequel {
-        case round
-        /// The next round comes at once if a node is at an untested step of its recovery. If not, the series ends.
-        case recovery
-        case end
+    struct Sequel: Equatable {
+        /// Whether the next round comes at once if a node is at an untested step of its recovery.
+        var aimsAtRecovery: Bool
+        /// Whether another round follows otherwise.
+        var goesOn: Bool
     }
 
     private static let mostInRecoveries = 8
@@ -14,31 +16,47 @@ struct CrashRounds {
     private let series: CrashSeries
     private var rounds = 0
     private var inRecoveries = 0
+    private var isInRecovery = false
     private var bestOfRound = CrashTarget.none
-    /// What would stay untested if the series ended now.
-    private(set) var omission: CrashSeries.Omission? = .steps
+    /// The same for the latest round outside a recovery.
+    private var latestBest = CrashTarget.newStep
+    /// Whether a recovery has had no untested step since the latest crash at a new one.
+    private var isRecoveryTested = false
 
     init(_ series: CrashSeries) { self.series = series }
 
     var faultsPerRound: Int { series.faultsPerRound }
 
+    /// What would stay untested if the series ended now.
+    var omission: CrashSeries.Omission? {
+        if latestBest == .newStep { return .steps }
+        return series.focus == .requests || isRecoveryTested ? nil : .recoveries
+    }
+
     mutating func note(_ target: CrashTarget) { bestOfRound = max(bestOfRound, target) }
 
-    /// Notes that a recovery has had no untested step.
-    mutating func noteTestedRecovery() { omission = nil }
+    mutating func note(inRecovery target: CrashTarget) {
+        isInRecovery = target != .none
+        isRecoveryTested = target == .none
+    }
 
     /// Nil within a round.
     ///
     /// - Parameter elapsed: the time since the series began.
     mutating func sequel(afterFaults count: Int, elapsed: UInt64) -> Sequel? {
         guard count == (rounds + 1) * series.faultsPerRound else { return nil }
-        let best = bestOfRound
+        endRound()
+        guard elapsed <= CrashSeries.longestNanoseconds else { return Sequel(aimsAtRecovery: false, goesOn: false) }
+        return Sequel(
+            aimsAtRecovery: series.focus != .requests && inRecoveries < Self.mostInRecoveries,
+            goesOn: rounds - inRecoveries < series.leastRounds || latestBest != .none)
+    }
+
+    private mutating func endRound() {
         rounds += 1
+        if isInRecovery { inRecoveries += 1 } else { latestBest = bestOfRound }
+        if bestOfRound == .newStep { isRecoveryTested = false }
         bestOfRound = .none
-        omission = best == .newStep ? .steps : series.focus == .requests ? nil : .recoveries
-        guard elapsed <= CrashSeries.longestNanoseconds else { return .end }
-        guard inRecoveries > 0 || (rounds >= series.leastRounds && best == .none) else { return .round }
-        inRecoveries += 1
-        return series.focus == .requests || inRecoveries > Self.mostInRecoveries ? .end : .recovery
+        isInRecovery = false
     }
 }

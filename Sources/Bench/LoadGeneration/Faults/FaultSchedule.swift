@@ -167,11 +167,9 @@ package struct FaultSchedule {
     }
 
     private mutating func endRoundOfCrashes(_ target: any FaultTarget) {
-        switch crashes?.sequel(afterFaults: records.count, elapsed: target.now &- start) {
-        case .round, nil: break
-        case .recovery: if !aimAtRecovery(target) { left = [] }
-        case .end: left = []
-        }
+        guard let sequel = crashes?.sequel(afterFaults: records.count, elapsed: target.now &- start) else { return }
+        if sequel.aimsAtRecovery, aimAtRecovery(target) { return }
+        if !sequel.goesOn { left = [] }
     }
 
     /// Holds one of the nodes that have just been restarted, and lets the next round kill those at once.
@@ -185,10 +183,9 @@ package struct FaultSchedule {
             kills.allSatisfy({ $0.strikesTogether(with: first) }),
             restarts.endIndex - kills.startIndex == crashes?.faultsPerRound
         else { return false }
-        guard target.aimCrash(at: nodes, inRecovery: true) != .none else {
-            crashes?.noteTestedRecovery()
-            return false
-        }
+        let point = target.aimCrash(at: nodes, inRecovery: true)
+        crashes?.note(inRecovery: point)
+        guard point != .none else { return false }
         // A role may have passed to another node.
         for (place, node) in nodes.reversed().enumerated() {
             left[kills.startIndex + place].text = "\(Fault.kill(node))"

@@ -42,7 +42,7 @@ final class CrashAim: CallWatcher {
     private let hasWaitedInVain = Guarded(false)
 
     /// Says how a member has written without a call; nil if none was seen to.
-    let unseenWrites = Guarded<String?>(nil)
+    private let unseenWrites = Guarded<String?>(nil)
 
     /// Nil unless the plan's kills are aimed.
     init?(_ plan: PlannedTrial, in layout: Layout, isCancelled: @escaping @Sendable () -> Bool) {
@@ -121,6 +121,16 @@ final class CrashAim: CallWatcher {
         // Shared memory holds no lasting state.
         guard let path = paths.first(where: { !$0.hasPrefix("/dev/") && !$0.hasSuffix("-shm") }) else { return }
         unseenWrites.set("a node writes to '\(path.split(separator: "/").last ?? "")' through mapped memory")
+    }
+
+    /// Says why no crash can be aimed at some steps; nil if no such step was seen.
+    var stepsOutOfReach: String? {
+        let takeover = "other nodes take further steps while one is down, and a crash there would be a second fault"
+        return unseenWrites.value ?? (state.value.gaps.hasUntestedTakeover ? takeover : nil)
+    }
+
+    func noteKill(of member: Int) {
+        state.update { $0.gaps.noteKill(of: member) }
     }
 
     func noteStart(of member: Int) {

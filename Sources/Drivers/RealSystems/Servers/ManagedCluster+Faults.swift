@@ -74,7 +74,9 @@ extension ManagedCluster {
         network?.note(fault)
         power?.note(fault)
         switch fault {
-        case .kill(let node): try crash(Int(node.rawValue))
+        case .kill(let node):
+            try crash(Int(node.rawValue))
+            crashAim?.noteKill(of: Int(node.rawValue))
         case .killAt(let node, _) where fault.powerLoss != nil:
             try cutPower(of: Int(node.rawValue), isTorn: fault.powerLoss == .torn)
         case .client: break

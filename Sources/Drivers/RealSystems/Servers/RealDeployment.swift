@@ -196,7 +196,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
                     guard inRecovery else { return aim.aim(at: members) }
                     return aim.aimAtRecovery(of: members) { members.allSatisfy(managed.takesConnections) }
                 }
-                abilities.unseenWrites = { aim.unseenWrites.value }
+                abilities.stepsOutOfReach = { aim.stepsOutOfReach }
             }
             // A restart could hide that a node hasn't come back.
             abilities.nextLoss = { [self] in

@@ -24,12 +24,15 @@ struct StepGaps: Sendable {
         /// How many steps in a row have had the same target. A long run keeps only whether that is odd.
         var repeats: Int
 
+        var mayLoseData: Bool { before.isOnDisk || after == .truncation || after == .name }
         var hasName: Bool { after != after.withoutName || before != before.withoutName }
     }
 
     /// A gap at one of its occurrences.
     struct Sighting {
         fileprivate let gap: Gap
+        /// The same with its files' names, which a first sighting lacks.
+        fileprivate let named: Gap
         fileprivate let isRare: Bool
         fileprivate let isFirst: Bool
 
@@ -46,7 +49,7 @@ struct StepGaps: Sendable {
         case testedOnce
         /// Untested, before a change on the disk, and a small share of all gaps.
         case rare
-        /// Untested, before a change on the disk, and never seen at a member that serves.
+        /// Untested, beside a change on the disk, and never seen at a member that serves.
         case ofRecovery
     }
 
@@ -84,10 +87,28 @@ struct StepGaps: Sendable {
     private var serving: Set<Int> = []
     private var ofService: Set<Gap> = []
     private var crashes: [Gap: Int] = [:]
+    /// The members that are down, and all that have been since none was.
+    private var down: Set<Int> = []
+    private var struck: Set<Int> = []
+    /// The gaps before changes on the disk that other members have had meanwhile, and those of service with none down.
+    private var ofSurvivors: Set<Gap> = []
+    private var ofWholeCluster: Set<Gap> = []
 
     init(tellsMembersApart: Bool) { self.tellsMembersApart = tellsMembersApart }
 
-    mutating func noteStart(of member: Int) { serving.remove(member) }
+    /// Whether members do something only while another is down. A crash there would be a second fault at once.
+    var hasUntestedTakeover: Bool { ofSurvivors.subtracting(ofWholeCluster).contains { crashes[$0] == nil } }
+
+    mutating func noteKill(of member: Int) {
+        down.insert(member)
+        struck.insert(member)
+    }
+
+    mutating func noteStart(of member: Int) {
+        serving.remove(member)
+        down.remove(member)
+        if down.isEmpty { struck = [] }
+    }
 
     /// Takes a thread's next step. Returns nil where no data can be half written, as between two answers.
     mutating func gap(before step: Step, of thread: UInt32, in member: Int) -> Sighting? {
@@ -102,6 +123,8 @@ struct StepGaps: Sendable {
         guard step != .answer || earlier.step != .answer else { return nil }
         var gap = Gap(
             member: tellsMembersApart ? member : nil, after: Label(earlier.step), before: Label(step), repeats: repeats)
+        let named = gap
+        if sightings.count < Self.mostEntries { note(named, in: member) }
         let isNew = sightings[gap] == nil
         if isNew, gap.hasName {
             if sightings.count < Self.mostEntries { sightings[gap] = 1 }
@@ -113,12 +136,23 @@ struct StepGaps: Sendable {
         sightings[gap] = count
         if serving.contains(member) { ofService.insert(gap) }
         return Sighting(
-            gap: gap, isRare: count * Self.stepsPerRareGap < steps, isFirst: isNew && count <= Self.newGapsOfOneShape)
+            gap: gap, named: named, isRare: count * Self.stepsPerRareGap < steps,
+            isFirst: isNew && count <= Self.newGapsOfOneShape)
+    }
+
+    private mutating func note(_ gap: Gap, in member: Int) {
+        guard gap.before.isOnDisk, !struck.contains(member) else { return }
+        if !down.isEmpty {
+            ofSurvivors.insert(gap)
+        } else if serving.contains(member) {
+            ofWholeCluster.insert(gap)
+        }
     }
 
     /// Counts a crash in a gap. Returns nil, and counts none, unless the gap meets the demand.
     mutating func takeCrash(in sighting: Sighting, _ demand: Demand) -> CrashTarget? {
-        let gap = sighting.gap
+        // A recovery may have a step only after some crashes, so its first sighting must count.
+        let gap = demand == .ofRecovery && sighting.isFirst ? sighting.named : sighting.gap
         let earlier = crashes[gap, default: 0]
         let isWanted =
             switch demand {
@@ -126,7 +160,7 @@ struct StepGaps: Sendable {
             case .untested: earlier == 0
             case .testedOnce: earlier <= 1
             case .rare: earlier == 0 && gap.before.isOnDisk && sighting.isRare
-            case .ofRecovery: earlier == 0 && gap.before.isOnDisk && !ofService.contains(gap)
+            case .ofRecovery: earlier == 0 && gap.mayLoseData && !ofService.contains(gap)
             }
         guard isWanted, demand == .ofRecovery || !sighting.isSpared else { return nil }
         crashes[gap] = earlier + 1

@@ -8,41 +8,55 @@ import Verification
 
 @Suite("A series of aimed crashes")
 struct CrashSeriesTests {
-    private func sequels(to targets: [CrashTarget], secondsEach: UInt64 = 1, focus: CrashSeries.Focus = .all)
-        -> (all: [CrashRounds.Sequel], omission: CrashSeries.Omission?)
-    {
+    /// Returns the rounds, with `c` for a crash in service and `r` for one in a recovery.
+    ///
+    /// - Parameters:
+    ///   - targets: what the crashes in service meet. Further ones meet no step.
+    ///   - recoveries: whether each restart meets an untested step. Further ones don't.
+    private func series(
+        _ targets: [CrashTarget], recoveries: [Bool] = [], secondsEach: UInt64 = 1, focus: CrashSeries.Focus = .all
+    ) -> (rounds: String, omission: CrashSeries.Omission?) {
         var crashes = CrashRounds(CrashSeries(faultsPerRound: 2, leastRounds: 2, focus: focus))
-        let all = (1...2 * targets.count).compactMap { count in
-            if !count.isMultiple(of: 2) { crashes.note(targets[count / 2]) }
-            return crashes.sequel(afterFaults: count, elapsed: .seconds(secondsEach * UInt64(count / 2)))
+        var targets = targets[...]
+        var recoveries = recoveries[...]
+        var rounds = ""
+        var isInRecovery = false
+        while true {
+            rounds += isInRecovery ? "r" : "c"
+            if !isInRecovery { crashes.note(targets.popFirst() ?? .none) }
+            #expect(crashes.sequel(afterFaults: 2 * rounds.count - 1, elapsed: 0) == nil)
+            let elapsed = UInt64.seconds(secondsEach * UInt64(rounds.count))
+            let sequel = crashes.sequel(afterFaults: 2 * rounds.count, elapsed: elapsed)
+            isInRecovery = sequel?.aimsAtRecovery == true && recoveries.popFirst() == true
+            if sequel?.aimsAtRecovery == true { crashes.note(inRecovery: isInRecovery ? .newStep : .none) }
+            if !isInRecovery, sequel?.goesOn != true { return (rounds, crashes.omission) }
         }
-        return (all, crashes.omission)
     }
 
-    @Test("it turns to the recovery after its least rounds, when a round finds no step")
+    @Test("it ends after its least rounds, when a round finds no step")
+    func end() {
+        #expect(series([]) == ("cc", nil))
+        #expect(series([.newStep, .testedStep], recoveries: [true], focus: .requests) == ("ccc", nil))
+    }
+
+    @Test("each crash in service may be followed by some within its recovery, eight in all")
     func recovery() {
-        #expect(sequels(to: [.none, .none]).all == [.round, .recovery])
-        #expect(sequels(to: [.newStep, .testedStep, .none], focus: .requests).all == [.round, .round, .end])
-        let whole = sequels(to: Array(repeating: .none, count: 10))
-        #expect(whole.all == [.round] + Array(repeating: .recovery, count: 8) + [.end])
+        #expect(series([.newStep, .newStep], recoveries: [true, false, true, true]) == ("crcrrc", nil))
+        #expect(series([], recoveries: Array(repeating: true, count: 20)) == ("crrrrrrrrc", .recoveries))
     }
 
-    @Test("a recovery counts as tested only when a restart has met no further step")
-    func omissions() {
-        #expect(sequels(to: Array(repeating: .none, count: 10)).omission == .recoveries)
-        #expect(sequels(to: [.testedStep], secondsEach: 50).omission == .recoveries)
-        #expect(sequels(to: [.none, .none], focus: .requests).omission == nil)
-        var crashes = CrashRounds(CrashSeries(faultsPerRound: 2, leastRounds: 1))
-        #expect(crashes.omission == .steps)
-        #expect(crashes.sequel(afterFaults: 2, elapsed: 0) == .recovery)
-        crashes.noteTestedRecovery()
-        #expect(crashes.omission == nil)
-    }
-
-    @Test("a slow restart ends it even before its least rounds, with steps left")
+    @Test("slow restarts end it even before its least rounds, and it names what is left")
     func timeLimit() {
-        let slow = sequels(to: [.newStep], secondsEach: 50)
-        #expect(slow.all == [.end] && slow.omission == .steps)
+        #expect(series([.newStep], secondsEach: 50) == ("c", .steps))
+        #expect(series([.testedStep], secondsEach: 50) == ("c", .recoveries))
+        #expect(series([.newStep, .testedStep], secondsEach: 30) == ("cc", nil))
+    }
+
+    @Test("a fast store's checkpoints come among keys that aren't written again", arguments: [400, 5_000])
+    func keysOfCheckpoints(operations: Int) throws {
+        let seen = try ObservedTrial.observations(faults: ObservedTrial.crash)
+        let keys = QuietRepeat.ofStore(after: seen, operations: UInt64(operations)).last?.plan.workload.keyCount
+        #expect(keys == (operations == 400 ? seen.measured.plan.workload.keyCount : 10_000))
     }
 
     @Test(
@@ -56,7 +70,7 @@ struct CrashSeriesTests {
     func store(planned: String, round: String) throws {
         var seen = try ObservedTrial.observations(faults: ObservedTrial.crash)
         seen.measured.plan.faults = try planned.split(separator: "; ").map { try TimedFault(parsing: String($0)) }
-        let repeats = QuietRepeat.ofStore(after: seen)
+        let repeats = QuietRepeat.ofStore(after: seen, operations: 400)
         #expect(repeats.map(\.plan.crashSeries?.focus) == (round.isEmpty ? [] : [.requests, .rareWork]))
         let second = repeats.first?.plan.faults.dropFirst(2).prefix(2) ?? []
         #expect(second.map(\.description).joined(separator: "; ") == round)
@@ -66,7 +80,7 @@ struct CrashSeriesTests {
     func coldKeys(promise: String) throws {
         var seen = try ObservedTrial.observations(faults: ObservedTrial.crash)
         seen.history?.verdicts = [JudgedProperty(property: promise, verdict: .correct, basis: "")]
-        let keys = QuietRepeat.ofStore(after: seen).first?.plan.workload.keyCount
+        let keys = QuietRepeat.ofStore(after: seen, operations: 400).first?.plan.workload.keyCount
         #expect(keys == (promise == "eventual" ? 100_000 : seen.measured.plan.workload.keyCount))
     }
 }
