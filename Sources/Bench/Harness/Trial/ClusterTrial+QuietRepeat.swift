@@ -87,8 +87,7 @@ extension ClusterTrial {
                 if let steps = trial.untestedSteps, Assessment.record(of: seen).verdict.isCorrect {
                     seen.note(untested: steps)
                 }
-                let hasDeadNode = repetition.failedRestart != nil && seen.defect == nil
-                seen.evidence = trial.keepEvidence(of: hasDeadNode ? repetition : seen)
+                trial.keepEvidence(of: repetition, in: &seen)
             }
         } catch {
             seen.quietRepeat?.gap = "\(error)"
@@ -98,6 +97,17 @@ extension ClusterTrial {
             seen.notes.append("the written history ends before the faults were repeated, so it lacks the violation")
         }
         return seen
+    }
+
+    /// A node that a crash has left unable to run is quoted in the reason.
+    private func keepEvidence(of repetition: Observations, in seen: inout Observations) {
+        guard let failed = repetition.failedRestart, seen.defect == nil else {
+            seen.evidence = keepEvidence(of: seen)
+            return
+        }
+        seen.evidence = keepEvidence(of: repetition)
+        guard let line = seen.evidence?.lines.last(where: { $0.node == failed.node }) else { return }
+        seen.quietRepeat?.gap = "\(failed.words), after printing '\(line.text)'"
     }
 
     /// Commands that have left one server down could stop the cluster when they run again.

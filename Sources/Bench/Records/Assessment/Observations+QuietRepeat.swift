@@ -37,18 +37,18 @@ extension Observations {
         // Counters that begin at a lock's creation time look like a shared one under so many new locks.
         let doubtAboutTokens = other.measured.plan.hasBusyHolders ? nil : other.history?.fencing?.reason
         let doubt = doubtAboutTokens ?? ofDrivers.lazy.compactMap(\.verdict.reason).first
-        let gap = other.failedRestart ?? Evidence(unstaked, Assessment.facts(in: unstaked)).gap ?? doubt
+        let gap = other.failedRestart?.words ?? Evidence(unstaked, Assessment.facts(in: unstaked)).gap ?? doubt
         quietRepeat = QuietObservation(
             faults: (quietRepeat?.faults ?? []) + faults,
             gap: gap ?? disturbance ?? lackOfSign(in: other))
     }
 
     /// Names a node that an aimed crash has left unable to run; nil if there is none.
-    package var failedRestart: String? {
-        guard measured.plan.crashSeries != nil else { return nil }
-        return measured.incidents?.lazy.compactMap { incident in
-            incident.end.map { "node \(incident.node) didn't stay up after a crash between two of its steps: \($0)" }
-        }.first
+    package var failedRestart: (node: Int, words: String)? {
+        guard measured.plan.crashSeries != nil, let incident = measured.incidents?.first(where: { $0.end != nil }),
+            let end = incident.end
+        else { return nil }
+        return (incident.node, "node \(incident.node) didn't stay up after a crash between two of its steps: \(end)")
     }
 
     /// A probe looks only for a long outage. A shorter one must at least cost the waiting clients their connections.
