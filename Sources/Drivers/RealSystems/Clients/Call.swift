@@ -37,7 +37,7 @@ class Pending {
     var restart: (() -> Void)?
     /// Undoes what the work may have left on the servers.
     var onFailure: ((Failure) -> Void)?
-    /// The same if an adapter reports a success after the deadline.
+    /// The same if an adapter reports a success after the deadline, or a request may have had one.
     var onLateEffect: ((_ answer: Bytes, _ node: Int) -> Void)?
     /// Returns what the work has borrowed, when it ends or begins again.
     var giveBack: (() -> Void)?
@@ -74,7 +74,7 @@ class Pending {
     final func expire() {
         let (silent, text) = (connection, "no answer in time")
         end(with: mayHaveEffect ? .unknown(.timedOut, text) : setback ?? .notDone(.unreachable, text)) {
-            silent?.end(.unknown(.timedOut, text))
+            silent?.giveUp(.unknown(.timedOut, text))
         }
     }
 

@@ -25,10 +25,16 @@ class Connection {
     /// Forgets the requests without an answer, and returns their work.
     func takeUnanswered() -> [Pending] { [] }
 
+    /// Is called when an answer hasn't come in time.
+    func giveUp(_ failure: Failure) { end(failure) }
+
     final func becomeReady() {
         isReady = true
-        onReady.take()?()
+        onReady?()
     }
+
+    /// Takes no work until it becomes ready again.
+    final func suspend() { isReady = false }
 
     final func flushLater() {
         guard !isDirty else { return }

@@ -35,6 +35,7 @@ final class Route<Link: Connection> {
         guard !work.isOver else { return }
         if let current, current.isReady { return body(current) }
         (work.connection, work.mayHaveEffect) = (nil, false)
+        while waiting.first?.work.isOver == true { waiting.removeFirst() }
         waiting.append((work, body))
         if current == nil, !isPausing { connect() }
     }
@@ -68,16 +69,20 @@ final class Route<Link: Connection> {
         }
         link.onEnd = { [self] failure in
             (current, turn) = (nil, wasReady && prefersFirst ? 0 : turn + 1)
-            guard !wasReady else { return }
+            // Work may wait for a connection that was suspended.
+            guard !wasReady else { return waiting.isEmpty ? () : connect() }
             // Other failures may be this client's own.
             if sharesFailures, !isSilent, failure.error != .sessionExpired {
                 seat.hub.failedHandshakes.note(failure, of: target, from: start, to: MonotonicClock.now())
             }
             missed(failure)
         }
+        let hasNoChoice = servers.count == 1 && !givesUp
         seat.hub.after(min(Self.longestHandshake, seat.hub.timeout)) {
             isSilent = true
-            if !wasReady { link.end(.notDone(.unreachable, "it takes the connection and doesn't answer")) }
+            guard !wasReady else { return }
+            let failure = Failure.notDone(.unreachable, "it takes the connection and doesn't answer")
+            if hasNoChoice { link.giveUp(failure) } else { link.end(failure) }
         }
         do {
             try link.open()

@@ -149,6 +149,7 @@ final class PostgreSQLBank {
             if branch.session != nil, failure.isUnknown { resolve("ROLLBACK", branch) }
             end("ROLLBACK", all.prefix(place), routes) { _ in call.fail(.notDone(failure.error, failure.text)) }
         }
+        step.onLateEffect = { [self] _, _ in resolve("ROLLBACK", branch) }
         routes[branch.server].use(step) { [self] connection in
             branch.session = (connection.name, connection.isPooled)
             let changes = changes(of: branch, on: connection)

@@ -27,21 +27,21 @@ final class PostgreSQLConnection: Connection {
         var isMissingTable: Bool { code == "42P01" }
     }
 
-    /// A connection that nobody uses any more. It ends with this object.
-    private final class Lingering {
-        private let handle: OpaquePointer
-
-        init(_ handle: OpaquePointer) { self.handle = handle }
-
-        deinit { pq.PQfinish(handle) }
+    /// Its place among the ``PoolWaits``.
+    struct PoolWait {
+        /// Whether it should end without its answer now.
+        let takesLeave: () -> Bool
+        let end: () -> Void
     }
+
+    private static let lookNanoseconds = UInt64.milliseconds(250)
 
     /// The `application_name` of a direct connection.
     let name: String
     /// Returns why the connection must not be used. It is asked before connecting, and again with the greeting.
     var objection: (PostgreSQLGreeting?) -> Failure? = { _ in nil }
-    /// Whether its socket stays open for another timeout, if it ends within a statement in a pool.
-    var mayLinger: () -> Bool = { false }
+    /// Begins a wait for an overdue answer; returns nil unless the server is behind a pooler.
+    var beginPoolWait: () -> PoolWait? = { nil }
     /// Nil for a managed server.
     private(set) var greeting: PostgreSQLGreeting?
     /// Whether other clients may get the server's session. Then nothing must outlast a transaction.
@@ -56,6 +56,10 @@ final class PostgreSQLConnection: Connection {
     private var isConnected = false
     private var isWriting = false
     private var awaited: (work: Pending?, then: (Result<Rows, Refusal>) -> Void)?
+    private var poolWait: PoolWait?
+    private var poolWaits = 0
+    /// That of the work whose statement is overdue.
+    private var onLateEffect: ((Bytes, Int) -> Void)?
     private var outcome = Result<Rows, Refusal>.success(Rows())
     /// The arguments of a statement as libpq takes them. All statements use the same memory.
     private var joined: [UInt8] = []
@@ -138,6 +142,7 @@ final class PostgreSQLConnection: Connection {
             return end(.malformed("it doesn't answer as PostgreSQL does"))
         }
         (self.greeting, isPooled) = (greeting, greeting.isPooled)
+        endPoolWait()
         if let failure = objection(greeting) { return end(failure) }
         guard isPooled else { return setUp() }
         localSettings = session.localSettings
@@ -296,9 +301,46 @@ final class PostgreSQLConnection: Connection {
 
     override func release() {
         unwatch()
-        guard let handle = handle.take() else { return }
-        let isWaiting = isPooled && pq.PQtransactionStatus(handle) == PQTRANS_ACTIVE
-        guard isWaiting, !seat.hasLeft, mayLinger() else { return pq.PQfinish(handle) }
-        seat.hub.after(seat.hub.timeout) { [lingering = Lingering(handle)] in withExtendedLifetime(lingering) {} }
+        endPoolWait()
+        if let handle = handle.take() { pq.PQfinish(handle) }
+    }
+
+    // MARK: Timeouts behind a pooler
+
+    override func giveUp(_ failure: Failure) {
+        guard isOpen, poolWait == nil else { return }
+        guard isConnected, pq.PQtransactionStatus(handle) == PQTRANS_ACTIVE, let wait = beginPoolWait() else {
+            return end(failure)
+        }
+        seat.hub.note("(\(failure.text))", of: server)
+        poolWait = wait
+        poolWaits += 1
+        lookAtPoolWait(number: poolWaits)
+        // A greeting goes on as usual.
+        guard isReady else { return }
+        suspend()
+        onLateEffect = awaited?.work?.onLateEffect
+        awaited = (nil, { [self] _ in resume() })
+    }
+
+    private func lookAtPoolWait(number: Int) {
+        seat.hub.after(Self.lookNanoseconds) { [self] in
+            guard number == poolWaits, let poolWait else { return }
+            if poolWait.takesLeave() { close() } else { lookAtPoolWait(number: number) }
+        }
+    }
+
+    private func resume() {
+        guard pq.PQtransactionStatus(handle) == PQTRANS_IDLE else {
+            return attempt("ROLLBACK", nil) { _ in self.resume() }
+        }
+        endPoolWait()
+        becomeReady()
+    }
+
+    private func endPoolWait() {
+        poolWait.take()?.end()
+        guard let undo = onLateEffect.take(), !seat.hasLeft else { return }
+        seat.hub.after(0) { [server] in undo(Bytes(), server) }
     }
 }

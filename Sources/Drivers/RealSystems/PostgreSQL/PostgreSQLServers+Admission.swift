@@ -8,7 +8,7 @@ extension PostgreSQLServers {
     private var users: Int { plan.clients * plan.inFlight }
 
     /// The size of a pool that the user has named, unless it has more sessions than the load has users.
-    var smallPool: Int? { allowance.poolSize.flatMap { $0 <= users ? $0 : nil } }
+    private var smallPool: Int? { allowance.poolSize.flatMap { $0 <= users ? $0 : nil } }
 
     /// One connection watches the server's growth.
     private var watchers: Int { schema == .locks ? 0 : 1 }

@@ -28,8 +28,6 @@ final class PostgreSQLServers: ServerGroup {
         var sessionLimit = Int.max
         /// No client connects before this time.
         var barredUntil: UInt64 = 0
-        /// Until when each connection stays open that has given up a statement in a pool.
-        var lingering: [UInt64] = []
     }
 
     private struct State {
@@ -39,6 +37,7 @@ final class PostgreSQLServers: ServerGroup {
         /// The servers that have taken writes since, with their identities.
         var primaries: [(server: Int, identity: String)] = []
         var hasPooler = false
+        var poolWaits = PoolWaits()
         /// Whether each server takes writes to the same table.
         var isSpread = false
         var warnings: [String] = []
@@ -121,7 +120,6 @@ final class PostgreSQLServers: ServerGroup {
             let name = "\(tag)\(connections.add(1, ordering: .relaxed).newValue)"
             let connection = connection(seat, to: server, name: name, session)
             connection.objection = { [self] in objection(to: $0, of: server) }
-            connection.mayLinger = { [self] in mayLinger(at: server) }
             return connection
         }
         // A server starts a process for each attempt, even while it recovers.
@@ -138,9 +136,11 @@ final class PostgreSQLServers: ServerGroup {
     private func connection(
         _ seat: Seat, to server: Int, name: String, _ session: PostgreSQLSession
     ) -> PostgreSQLConnection {
-        PostgreSQLConnection(
+        let connection = PostgreSQLConnection(
             seat, server: server, parameters: parameters[server], name: name, session: session,
             greeting: isManaged ? nil : PostgreSQLGreeting.query(tag: tag))
+        connection.beginPoolWait = { [self] in beginPoolWait() }
+        return connection
     }
 
     /// Why a client must not use a server now.
@@ -160,19 +160,21 @@ final class PostgreSQLServers: ServerGroup {
         }
     }
 
-    /// Whether a connection that gives up a statement should keep its place in the pool for another timeout.
-    ///
-    /// A pooler replaces its session, while the old one goes on waiting. So all statements in the pool's queue would
-    /// get a session of their own, just before their timeouts.
-    private func mayLinger(at server: Int) -> Bool {
-        guard let smallPool else { return false }
-        let now = MonotonicClock.now()
-        return state.withLock { state in
-            state.members[server].lingering.removeAll { $0 <= now }
-            guard state.members[server].lingering.count < smallPool else { return false }
-            state.members[server].lingering.append(now + plan.timeoutNanoseconds)
-            return true
+    /// Nil without a pooler. All waits end when another primary has shown up.
+    private func beginPoolWait() -> PostgreSQLConnection.PoolWait? {
+        guard hasPooler else { return nil }
+        let number = connections.add(1, ordering: .relaxed).newValue
+        let primaries = state.withLock { state in
+            state.poolWaits.add(number, at: MonotonicClock.now())
+            return state.primaries.count
         }
+        return PostgreSQLConnection.PoolWait(
+            takesLeave: { [self] in
+                state.withLock {
+                    $0.primaries.count > primaries || $0.poolWaits.takeLeave(of: number, at: MonotonicClock.now())
+                }
+            },
+            end: { [self] in state.withLock { $0.poolWaits.remove(number) } })
     }
 
     /// Notes a server that takes writes.
@@ -313,7 +315,8 @@ final class PostgreSQLServers: ServerGroup {
     func look(_ query: String, on server: Int, _ control: Control) -> [String]? {
         try? control.ask(server, within: .seconds(2)) { [self] _, call in
             control.kept("\(server)") { controlRoute($0, to: server) }.use(call) {
-                $0.run(query, call) { call.answer($0.texts) }
+                // Otherwise each look at a locked table would leave a session waiting.
+                $0.run("SET LOCAL lock_timeout = 1000; " + query, call) { call.answer($0.texts) }
             }
         }
     }

@@ -131,7 +131,7 @@ private final class PostgreSQLTransaction {
             let arguments = numbers.map { withUnsafeBytes(of: $0.bigEndian) { Bytes(copying: $0) } }
             connection.attempt(statement, arguments, call) { self.receive($0, connection) }
         }
-        // At the deadline the connection is closed, which rolls back a transaction that hasn't sent COMMIT.
+        // After the deadline, a transaction that hasn't sent COMMIT is rolled back.
         (call.mayHaveEffect, call.setback) = (false, .notDone(.timedOut, "no answer in time"))
     }
 

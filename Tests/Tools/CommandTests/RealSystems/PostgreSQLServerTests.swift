@@ -209,7 +209,7 @@ struct PostgreSQLServerTests {
                 "postgresql[event-triggers=on\(option)]", at: pooler.address(),
                 "--clients \(clients) --key-count 4 --mix put=1 --warm-up 0s --duration 12s --timeout 500ms")
             let sessions = Int(try await server.run("SELECT count(*) FROM pg_stat_activity WHERE query ~ '^INSERT'"))
-            #expect((3...30).contains(sessions ?? 0), "\(stalled.result.testDescription)")
+            #expect((2...10).contains(sessions ?? 0), "\(stalled.result.testDescription)")
             #expect(try await own.shell("grep 'too many clients' log; true") == "")
         }
     }
