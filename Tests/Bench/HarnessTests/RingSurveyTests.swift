@@ -46,9 +46,17 @@ struct RingSurveyTests {
             let members = table
             return keys.map { key in
                 if flaw == "modulo" { return members[Int(key.hashValue.magnitude % UInt(members.count))].name }
+                if flaw == "number-first" { return Self.owner(ofPointFor: key, among: members.map(\.name)) }
                 if flaw == "lazy" { return members.map(\.name).min() ?? "" }
                 return members.map { ("\($0.name) \($0.salt) \(key)".hashValue, $0.name) }.max(by: <)?.1 ?? ""
             }
+        }
+
+        /// Each point is a number and a name, without a separator. The latest member gets a shared one.
+        private static func owner(ofPointFor key: String, among names: [String]) -> String {
+            let points = names.flatMap { name in (0..<20).map { ("\($0)\(name)", name) } }
+            let owners = Dictionary(points) { $1 }
+            return owners.max { "\($0.key) \(key)".hashValue < "\($1.key) \(key)".hashValue }?.value ?? ""
         }
     }
 
@@ -63,7 +71,7 @@ struct RingSurveyTests {
             ("tombstones", "minimal", "membership"), ("deaf", "minimal", "membership"),
             ("prefix", "minimal", "monotoneOnRemove"), ("sticky", "consistent", "membership"),
             ("substring", "minimal", "membership"), ("stale-places", "deterministic", "membership"),
-            ("cached", "deterministic", "membership"),
+            ("cached", "deterministic", "membership"), ("number-first", "consistent", "updateEqualsRebuild"),
         ] as [(String, String, String?)])
     func verdict(flaw: String, promise: String, property: String?) throws {
         var survey = RingSurvey(nodes: 4, keys: 1_000, seed: 1)

@@ -28,6 +28,8 @@ struct RingSurvey {
     private let names: [String]
     /// The nodes of a further ring. The last name is the start of the others, as `node1` is of `node10`.
     private let lookalikes: [String]
+    /// The last of those behind a digit. With a point's number before each name, the two would share points.
+    private let numberedLookalike: String
     private let ids: [String: PlacementNodeID]
     private(set) var lookups = 0
     private(set) var verdicts: [JudgedProperty] = []
@@ -46,7 +48,9 @@ struct RingSurvey {
         keys = (0..<count).map { _ in "k" + String(random.next() >> 8, radix: 36) }
         names = (0...nodes).map { "node-\(seed)-\($0)" }
         lookalikes = ["0", "1", "2", ""].map { "node-\(seed)-\(nodes + 1)\($0)" }
-        ids = Dictionary(uniqueKeysWithValues: zip(names + lookalikes, (UInt32(0)...).lazy.map(PlacementNodeID.init)))
+        numberedLookalike = "1" + lookalikes[lookalikes.count - 1]
+        let all = names + lookalikes + [numberedLookalike]
+        ids = Dictionary(uniqueKeysWithValues: zip(all, (UInt32(0)...).lazy.map(PlacementNodeID.init)))
     }
 
     /// - Parameter start: gives an empty ring in a new process.
@@ -114,9 +118,9 @@ struct RingSurvey {
     /// - Returns: how many keys the last of those nodes got.
     private mutating func judgeLookalikes(_ promise: Promise, in ring: ([String]) throws -> any NamedRing) throws -> Int
     {
-        let all = [names[0]] + lookalikes
+        let all = [names[0], numberedLookalike] + lookalikes
         let (rest, leaver) = (Array(all.dropLast()), all[all.count - 1])
-        let others = "\(lookalikes[0]) to \(rest[rest.count - 1])"
+        let others = "names like it (\(numberedLookalike), \(lookalikes[0]))"
         let shrinking = try ring(all)
         let before = try owners(in: shrinking, among: all, isSample: true)
         let gain = before.ids.count { $0 == ids[leaver] }
