@@ -196,6 +196,12 @@ static inline int cseccomp_next(int listener, struct cseccomp_call *call) {
         call->address = given[0];
         call->length = given[1];
     }
+    bool isPathFirst = number == SYS_unlink || number == SYS_rename || number == SYS_link || number == SYS_rmdir
+        || number == SYS_mkdir || number == SYS_symlink || number == SYS_symlinkat;
+    if (isPathFirst) {
+        call->descriptor = -1;
+        call->address = given[0];
+    }
     if (number == SYS_copy_file_range || number == SYS_splice) call->descriptor = (int)given[2];
     if (number == SYS_fsync || number == SYS_fdatasync) call->flags = number == SYS_fdatasync;
     if (number == SYS_ftruncate || number == SYS_truncate) call->length = given[1];

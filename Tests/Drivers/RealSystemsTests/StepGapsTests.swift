@@ -36,7 +36,7 @@ struct StepGapsTests {
     @Test("work that a node does only while another is down counts as untested", arguments: [false, true])
     func takeover(isUsual: Bool) {
         var gaps = StepGaps(tellsMembersApart: false)
-        let compaction: [StepGaps.Step] = [.answer, .truncation, .file("/log")]
+        let compaction: [StepGaps.Step] = [.answer, .truncation("log"), .file("/log")]
         for step in isUsual ? compaction : [.answer] { _ = gaps.gap(before: step, of: 1, in: 0) }
         gaps.noteKill(of: 0)
         for step in compaction { _ = gaps.gap(before: step, of: 2, in: 1) }
@@ -48,7 +48,7 @@ struct StepGapsTests {
     func laterRecovery() {
         var gaps = StepGaps(tellsMembersApart: false)
         let crashes = ["/log", "/log", "/ledger", "/ledger"].enumerated().map { start, file in
-            _ = gaps.gap(before: .truncation, of: UInt32(start), in: 0)
+            _ = gaps.gap(before: .truncation("log"), of: UInt32(start), in: 0)
             return gaps.gap(before: .file(file), of: UInt32(start), in: 0).flatMap {
                 gaps.takeCrash(in: $0, .ofRecovery)
             }
@@ -58,7 +58,9 @@ struct StepGapsTests {
 
     @Test("temporary files with ever new names count as one")
     func temporaryFiles() {
-        let places = crashes(demand: .untested) { [.file("/tmp" + String(repeating: "x", count: $0)), .name, .answer] }
+        let places = crashes(demand: .untested) {
+            [.file("/tmp" + String(repeating: "x", count: $0)), .name("new"), .answer]
+        }
         #expect(places == [0, 1, 2])
     }
 
@@ -68,31 +70,55 @@ struct StepGapsTests {
         let requests = Array(repeatElement([StepGaps.Step.file("/log"), .answer], count: 200).joined())
         for step in requests { _ = gaps.gap(before: step, of: 1, in: 0) }
         func aimedSteps() -> [StepGaps.Step] {
-            (requests + [.file("/snapshot"), .name, .truncation, .answer]).filter { step in
+            (requests + [.file("/snapshot"), .name("new"), .truncation("log"), .answer]).filter { step in
                 gaps.gap(before: step, of: 1, in: 0).flatMap { gaps.takeCrash(in: $0, .rare) } != nil
             }
         }
         #expect(aimedSteps().isEmpty)
-        #expect(aimedSteps() == [.file("/snapshot"), .name, .truncation])
+        #expect(aimedSteps() == [.file("/snapshot"), .name("new"), .truncation("log")])
     }
 
     @Test("the first request after a start is no part of the recovery")
     func recovery() {
         var gaps = StepGaps(tellsMembersApart: false)
-        let request: [StepGaps.Step] = [.truncation, .answer]
+        let request: [StepGaps.Step] = [.truncation("log"), .answer]
         for step in request + request { _ = gaps.gap(before: step, of: 1, in: 0) }
         gaps.noteStart(of: 0)
-        let aimed = [(2, StepGaps.Step.name), (3, .truncation)].filter { thread, step in
+        let aimed = [(2, StepGaps.Step.name("new")), (3, .truncation("log"))].filter { thread, step in
             gaps.gap(before: step, of: thread, in: 0).flatMap { gaps.takeCrash(in: $0, .ofRecovery) } != nil
         }
-        #expect(aimed.map(\.1) == [.name])
+        #expect(aimed.map(\.1) == [.name("new")])
+    }
+
+    @Test("a recovery that uses a checkpoint's steps gets crashes of its own")
+    func checkpointInRecovery() {
+        var gaps = StepGaps(tellsMembersApart: false)
+        let requests = Array(repeatElement([StepGaps.Step.file("/log"), .answer], count: 400).joined())
+        let checkpoint: [StepGaps.Step] = [.name("old"), .file("/snapshot")]
+        for step in (0..<3).flatMap({ _ in requests + checkpoint }) {
+            _ = gaps.gap(before: step, of: 1, in: 0).map { gaps.takeCrash(in: $0, .untested) }
+        }
+        gaps.noteStart(of: 0)
+        let aimed = checkpoint.filter { step in
+            gaps.gap(before: step, of: 2, in: 0).flatMap { gaps.takeCrash(in: $0, .ofRecovery) } != nil
+        }
+        #expect(aimed == checkpoint)
+    }
+
+    @Test("the changes of two names differ from those of two others")
+    func names() {
+        let work: [StepGaps.Step] = [.name("segment"), .name("log"), .answer, .name("base"), .name("new"), .answer]
+        #expect(crashes(demand: .betweenFiles) { _ in work } == [1, 4])
     }
 
     @Test("members count apart if they have roles", arguments: [false, true])
     func members(haveRoles: Bool) {
         var gaps = StepGaps(tellsMembersApart: haveRoles)
         let crashed = [0, 1].filter { member in
-            gaps.gap(before: .name, of: UInt32(member), in: member).flatMap { gaps.takeCrash(in: $0, .untested) } != nil
+            gaps.gap(before: .message("peer"), of: UInt32(member), in: member).flatMap {
+                gaps.takeCrash(in: $0, .untested)
+            }
+                != nil
         }
         #expect(crashed == (haveRoles ? [0, 1] : [0]))
     }

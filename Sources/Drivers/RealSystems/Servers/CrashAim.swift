@@ -165,10 +165,12 @@ final class CrashAim: CallWatcher {
     }
 
     private func step(of call: HeldCall) -> StepGaps.Step? {
-        if call.facts.kind == CSECCOMP_TRUNCATE || (call.openFlags ?? 0) & O_TRUNC != 0 { return .truncation }
+        if call.facts.kind == CSECCOMP_TRUNCATE || (call.openFlags ?? 0) & O_TRUNC != 0 {
+            return .truncation(call.fileName)
+        }
         let isWrite = call.facts.kind == CSECCOMP_WRITE || call.facts.kind == CSECCOMP_SYNCED_WRITE
         guard isWrite, let link = AtomicFile.linkTarget(call.descriptorLink) else {
-            return call.writeTarget == .nameOfFile ? .name : nil
+            return call.writeTarget == .nameOfFile ? .name(call.fileName) : nil
         }
         guard link.hasPrefix("socket:") else { return link.hasPrefix("/") ? .file(link) : nil }
         var step: StepGaps.Step?

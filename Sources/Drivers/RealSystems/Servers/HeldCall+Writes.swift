@@ -13,6 +13,14 @@ extension HeldCall {
         return name.hasPrefix("socket:") && !isOnSocketPair ? .connection : nil
     }
 
+    /// The last part of the first path of a truncation, an open or a change of name; empty if it can't be read.
+    var fileName: String {
+        let isOfDescriptor = facts.kind == CSECCOMP_TRUNCATE && facts.descriptor >= 0
+        let given = isOfDescriptor ? nil : memory(at: facts.address, count: Int(PATH_MAX))?.prefix { $0 != 0 }
+        let path = given.map { String(decoding: $0, as: UTF8.self) } ?? AtomicFile.linkTarget(descriptorLink)
+        return String(path?.split(separator: "/").last ?? "")
+    }
+
     private var isOnSocketPair: Bool {
         guard let socket = copySocket() else { return false }
         defer { close(socket) }

@@ -5,8 +5,8 @@ struct StepGaps: Sendable {
     enum Step: Equatable {
         case file(String)
         /// A file is renamed, linked or removed.
-        case name
-        case truncation
+        case name(String)
+        case truncation(String)
         /// A send to anything but a client, with the name of its socket.
         case message(String)
         case answer
@@ -24,7 +24,7 @@ struct StepGaps: Sendable {
         /// How many steps in a row have had the same target. A long run keeps only whether that is odd.
         var repeats: Int
 
-        var mayLoseData: Bool { before.isOnDisk || after == .truncation || after == .name }
+        var mayLoseData: Bool { before.isOnDisk || [.truncation(nil), .name(nil)].contains(after.withoutName) }
         var hasName: Bool { after != after.withoutName || before != before.withoutName }
     }
 
@@ -35,6 +35,8 @@ struct StepGaps: Sendable {
         fileprivate let named: Gap
         fileprivate let isRare: Bool
         fileprivate let isFirst: Bool
+        /// Whether the member has answered no client since its start.
+        fileprivate let isStarting: Bool
 
         /// Whether it begins rare work that a crash must let finish. A first checkpoint has no earlier one to destroy.
         var isSpared: Bool { isRare && isFirst && gap.before.isOnDisk }
@@ -49,24 +51,33 @@ struct StepGaps: Sendable {
         case testedOnce
         /// Untested, before a change on the disk, and a small share of all gaps.
         case rare
-        /// Untested, beside a change on the disk, and never seen at a member that serves.
+        /// Untested in a recovery, beside a change on the disk, and no part of a usual request.
         case ofRecovery
     }
 
     fileprivate enum Label: Hashable {
         /// Nil stands for any file.
         case file(String?)
-        case name, truncation, message, answer
+        case name(String?)
+        case truncation(String?)
+        case message, answer
 
         var isOnDisk: Bool { self != .message && self != .answer }
 
-        var withoutName: Label { if case .file = self { .file(nil) } else { self } }
+        var withoutName: Label {
+            switch self {
+            case .file: .file(nil)
+            case .name: .name(nil)
+            case .truncation: .truncation(nil)
+            case .message, .answer: self
+            }
+        }
 
         init(_ step: Step) {
             switch step {
             case .file(let path): self = .file(FollowedWrite.File(path, of: 0).name)
-            case .name: self = .name
-            case .truncation: self = .truncation
+            case .name(let path): self = .name(FollowedWrite.File(path, of: 0).name)
+            case .truncation(let path): self = .truncation(FollowedWrite.File(path, of: 0).name)
             case .message: self = .message
             case .answer: self = .answer
             }
@@ -87,6 +98,8 @@ struct StepGaps: Sendable {
     private var serving: Set<Int> = []
     private var ofService: Set<Gap> = []
     private var crashes: [Gap: Int] = [:]
+    /// A recovery may use the steps of a checkpoint, with other data at stake.
+    private var crashedInRecovery: Set<Gap> = []
     /// The members that are down, and all that have been since none was.
     private var down: Set<Int> = []
     private var struck: Set<Int> = []
@@ -137,7 +150,7 @@ struct StepGaps: Sendable {
         if serving.contains(member) { ofService.insert(gap) }
         return Sighting(
             gap: gap, named: named, isRare: count * Self.stepsPerRareGap < steps,
-            isFirst: isNew && count <= Self.newGapsOfOneShape)
+            isFirst: isNew && count <= Self.newGapsOfOneShape, isStarting: !serving.contains(member))
     }
 
     private mutating func note(_ gap: Gap, in member: Int) {
@@ -151,19 +164,26 @@ struct StepGaps: Sendable {
 
     /// Counts a crash in a gap. Returns nil, and counts none, unless the gap meets the demand.
     mutating func takeCrash(in sighting: Sighting, _ demand: Demand) -> CrashTarget? {
-        // A recovery may have a step only after some crashes, so its first sighting must count.
-        let gap = demand == .ofRecovery && sighting.isFirst ? sighting.named : sighting.gap
+        let gap = sighting.gap
         let earlier = crashes[gap, default: 0]
-        let isWanted =
-            switch demand {
-            case .betweenFiles: earlier == 0 && gap.after.isOnDisk && gap.before.isOnDisk && gap.repeats == 0
-            case .untested: earlier == 0
-            case .testedOnce: earlier <= 1
-            case .rare: earlier == 0 && gap.before.isOnDisk && sighting.isRare
-            case .ofRecovery: earlier == 0 && gap.mayLoseData && !ofService.contains(gap)
-            }
-        guard isWanted, demand == .ofRecovery || !sighting.isSpared else { return nil }
+        let isWanted: Bool
+        switch demand {
+        case .betweenFiles: isWanted = earlier == 0 && gap.after.isOnDisk && gap.before.isOnDisk && gap.repeats == 0
+        case .untested: isWanted = earlier == 0
+        case .testedOnce: isWanted = earlier <= 1
+        case .rare: isWanted = earlier == 0 && gap.before.isOnDisk && sighting.isRare
+        case .ofRecovery: return takeCrashInRecovery(sighting)
+        }
+        guard isWanted, !sighting.isSpared else { return nil }
         crashes[gap] = earlier + 1
         return earlier == 0 ? .newStep : .testedStep
+    }
+
+    private mutating func takeCrashInRecovery(_ sighting: Sighting) -> CrashTarget? {
+        // A recovery may have a step only after some crashes, so its first sighting must count.
+        let gap = sighting.isFirst ? sighting.named : sighting.gap
+        let isOfRequest = ofService.contains(gap) && !(sighting.isStarting && sighting.isRare)
+        guard gap.mayLoseData, !isOfRequest else { return nil }
+        return crashedInRecovery.insert(gap).inserted ? .newStep : nil
     }
 }
