@@ -23,6 +23,10 @@ extension SystemNotes {
             record then has `protocol=unprepared`.
             """,
             "The load shares a pool's queue with your application, unless it has a role of its own.",
+            """
+            Behind a pooler, a client waits for a statement that has timed out, so that no further sessions pile up. \
+            One gives up after 2 s, the next after 6 s, then 14 s, and so on.
+            """,
         ],
         verdict: [
             """
