@@ -507,7 +507,8 @@ let package = Package(
             ], path: "Tests/Tools/CommandTests",
             exclude: [
                 "first_screen.py", "Lies/products", "Lies/small_bank.py", "OwnSystems/replicas.py",
-                "OwnSystems/steps.py", "OwnSystems/store.py", "OwnSystems/dirty.py", "OwnSystems/durable.py",
+                "OwnSystems/steps.py", "OwnSystems/fallback.py", "OwnSystems/store.py", "OwnSystems/dirty.py",
+                "OwnSystems/durable.py",
                 "OwnSystems/batches.py",
                 "OwnSystems/forwarder.py", "OwnSystems/one_log.py", "OwnSystems/shared_log.py",
                 "OwnSystems/bank_adapter.py", "OwnSystems/renewing_adapter.py", "OwnSystems/small_adapter.py",

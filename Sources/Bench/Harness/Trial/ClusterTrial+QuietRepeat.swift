@@ -68,12 +68,13 @@ extension ClusterTrial {
         own.live = nil
         own.histories = nil
         own.job = nil
+        if quiet.isPatient { own.hasTestedLibrary = true }
         var seen = first
         seen.quietRepeat = QuietObservation(faults: first.quietRepeat?.faults ?? [], gap: "the load didn't begin")
         do {
             var plan = quiet.plan
             // Each wait for a restarted node gets a quarter of the window.
-            plan.windowNanoseconds += 4 * (system.outside?.startNanoseconds ?? 0)
+            if !quiet.isPatient { plan.windowNanoseconds += 4 * (system.outside?.startNanoseconds ?? 0) }
             let trial = try ClusterTrial(system, plan, own)
             defer { trial.stop() }
             let users = QuietUsers(quiet, after: first, of: trial.load, on: trial.deployment, environment.interruption)
@@ -82,12 +83,13 @@ extension ClusterTrial {
             if quiet.plan.hasBusyHolders { trial.setHolders(.sparesStarted) }
             if try trial.take(LoadTurn(whole: plan)) {
                 let repetition = trial.finish()
-                seen.add(quietRepeat: repetition, disturbance: trial.quietUsers?.disturbance)
-                if quiet.isUnderLoad { seen.add(doubtsOfLoadedRepeat: repetition) }
-                if let steps = trial.untestedSteps, Assessment.record(of: seen).verdict.isCorrect {
-                    seen.note(untested: steps)
+                if quiet.isPatient {
+                    seen.quietRepeat = first.quietRepeat
+                    seen.add(patientRepeat: repetition)
+                    if seen.quietRepeat?.isCause == true { seen.evidence = trial.keepEvidence(of: seen) }
+                } else {
+                    trial.add(repetition, of: quiet, to: &seen)
                 }
-                trial.keepEvidence(of: repetition, in: &seen)
             }
         } catch {
             seen.quietRepeat?.gap = "\(error)"
@@ -97,6 +99,13 @@ extension ClusterTrial {
             seen.notes.append("the written history ends before the faults were repeated, so it lacks the violation")
         }
         return seen
+    }
+
+    private func add(_ repetition: Observations, of quiet: QuietRepeat, to seen: inout Observations) {
+        seen.add(quietRepeat: repetition, disturbance: quietUsers?.disturbance)
+        if quiet.isUnderLoad { seen.add(doubtsOfLoadedRepeat: repetition) }
+        if let untestedSteps, Assessment.record(of: seen).verdict.isCorrect { seen.note(untested: untestedSteps) }
+        keepEvidence(of: repetition, in: &seen)
     }
 
     /// A node that a crash has left unable to run is quoted in the reason.

@@ -26,6 +26,8 @@ struct QuietRepeat {
     var idleNanoseconds: UInt64 = 0
     /// Whether the users never wait.
     var isUnderLoad = false
+    /// Whether it is the trial itself, with a longer timeout.
+    var isPatient = false
 
     init(of trial: PlannedTrial, _ span: Span) {
         // One restart may drop what the next one needs.
@@ -46,6 +48,7 @@ struct QuietRepeat {
         let operations = seen.draft.allOperations.completed
         if !isSearch {
             repeats += ofTransfers(after: seen, isBank: isBank) + ofStore(after: seen, operations: operations)
+            repeats += ofPatience(in: trial, hasErrors: seen.draft.allOperations.errorCount > 0)
         }
         guard !repeats.isEmpty else { return [] }
         let record = Assessment.record(of: seen)
@@ -79,6 +82,9 @@ struct QuietRepeat {
 
     var notice: String {
         let faults = plan.isDrill ? "your commands" : plan.hasCommands ? "the faults and your commands" : "the faults"
+        if isPatient {
+            return "note: a node may go on alone after the timeout, so \(faults) are repeated with a longer one"
+        }
         if isUnderLoad { return "note: one fault rarely meets a half-done write, so fresh nodes get more (1 to 2 min)" }
         guard !plan.hasBusyHolders else {
             return "note: a request that is cut short may leave a lock without its lease, so \(faults) are repeated"

@@ -72,8 +72,7 @@ extension TrialRecord {
 
     /// Says what happened in such a repeat.
     package var wordsOfQuietRepeat: String {
-        guard plan.family == .locks else { return "fresh nodes got the faults several times" }
-        return (plan.isDrill ? "your commands ran" : "fresh nodes got the faults") + " again while the load rested"
+        plan.isDrill ? "your commands ran again while the load rested" : "fresh nodes got the faults again"
     }
 
     /// The faults that took effect, without the commands of a drill.

@@ -52,6 +52,23 @@ struct CrashSeriesTests {
         #expect(series([.newStep, .testedStep], secondsEach: 30) == ("cc", nil))
     }
 
+    @Test(
+        "a cut or a pause that outlasts the timeout comes again with a longer one",
+        arguments: [
+            ("1s partition 2|rest; 3s heal", 3), ("1s pause 0; 1200ms pause 1; 1500ms resume 0", 3.8),
+            ("1s pause 0; 2500ms resume 0", nil), ("1s kill 0; 3500ms restart 0", nil),
+        ] as [(String, Double?)])
+    func patience(planned: String, seconds: Double?) throws {
+        var plan = try ObservedTrial.observations().measured.plan
+        plan.nodes = 3
+        plan.repetition = 1
+        plan.timeoutNanoseconds = .seconds(1)
+        plan.faults = try planned.split(separator: "; ").map { try TimedFault(parsing: String($0)) }
+        let timeout = QuietRepeat.ofPatience(in: plan, hasErrors: true).first?.plan.timeoutNanoseconds
+        #expect(timeout.map { Double($0) / 1e9 } == seconds)
+        #expect(QuietRepeat.ofPatience(in: plan, hasErrors: false).isEmpty)
+    }
+
     @Test("a fast store's checkpoints come among keys that aren't written again", arguments: [400, 5_000])
     func keysOfCheckpoints(operations: Int) throws {
         let seen = try ObservedTrial.observations(faults: ObservedTrial.crash)
