@@ -105,6 +105,23 @@ struct StepGapsTests {
         #expect(aimed == checkpoint)
     }
 
+    @Test("after each crash at a new step, a recovery gets another crash behind its removals")
+    func removalInRecovery() {
+        var gaps = StepGaps(tellsMembersApart: false)
+        var thread: UInt32 = 0
+        func aimed(_ steps: [StepGaps.Step], _ demand: StepGaps.Demand) -> [StepGaps.Step] {
+            thread += 1
+            return steps.filter { step in
+                gaps.gap(before: step, of: thread, in: 0).flatMap { gaps.takeCrash(in: $0, demand) } != nil
+            }
+        }
+        let recovery: [StepGaps.Step] = [.name("old"), .file("/snapshot")]
+        #expect(aimed(recovery, .ofRecovery) == recovery)
+        #expect(aimed(recovery, .ofRecovery).isEmpty)
+        #expect(aimed([.message("peer")], .untested).count == 1)
+        #expect(aimed(recovery, .ofRecovery) == [.file("/snapshot")])
+    }
+
     @Test("the changes of two names differ from those of two others")
     func names() {
         let work: [StepGaps.Step] = [.name("segment"), .name("log"), .answer, .name("base"), .name("new"), .answer]

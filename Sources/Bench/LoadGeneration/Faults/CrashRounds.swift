@@ -11,7 +11,7 @@ struct CrashRounds {
         var goesOn: Bool
     }
 
-    private static let mostInRecoveries = 8
+    private static let mostInRecoveries = 14
 
     private let series: CrashSeries
     private var rounds = 0

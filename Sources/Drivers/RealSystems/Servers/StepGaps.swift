@@ -176,6 +176,8 @@ struct StepGaps: Sendable {
         }
         guard isWanted, !sighting.isSpared else { return nil }
         crashes[gap] = earlier + 1
+        // What a recovery loses with a file depends on where the last crash has left the work.
+        if earlier == 0 { crashedInRecovery = crashedInRecovery.filter { $0.after.withoutName != .name(nil) } }
         return earlier == 0 ? .newStep : .testedStep
     }
 

@@ -39,10 +39,10 @@ struct CrashSeriesTests {
         #expect(series([.newStep, .testedStep], recoveries: [true], focus: .requests) == ("ccc", nil))
     }
 
-    @Test("each crash in service may be followed by some within its recovery, eight in all")
+    @Test("each crash in service may be followed by some within its recovery, fourteen in all")
     func recovery() {
         #expect(series([.newStep, .newStep], recoveries: [true, false, true, true]) == ("crcrrc", nil))
-        #expect(series([], recoveries: Array(repeating: true, count: 20)) == ("crrrrrrrrc", .recoveries))
+        #expect(series([], recoveries: Array(repeating: true, count: 20)) == ("crrrrrrrrrrrrrrc", .recoveries))
     }
 
     @Test("slow restarts end it even before its least rounds, and it names what is left")
