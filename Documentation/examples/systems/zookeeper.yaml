@@ -16,7 +16,9 @@ files:
     clientPort=2181
     admin.enableServer=false
     $PEER_LINES
+# Version 3.8.0 can't start beside the empty log that a crash may leave (ZOOKEEPER-2332).
 start: >
+  find "$DATA" -name 'log.*' -empty -delete;
   java -Xmx256m -XX:TieredStopAtLevel=1 -cp /usr/share/java/zookeeper.jar
   org.apache.zookeeper.server.quorum.QuorumPeerMain "$DATA/zoo.cfg"
 client: zookeeper
