@@ -1,3 +1,4 @@
+import Deployments
 import Testing
 import Verification
 
@@ -75,11 +76,50 @@ struct RingSurveyTests {
         ] as [(String, String, String?)])
     func verdict(flaw: String, promise: String, property: String?) throws {
         var survey = RingSurvey(nodes: 4, keys: 1_000, seed: 1)
+        survey.crowd = RingCrowd(mostNodes: 8, mostKeys: 200, nanoseconds: .seconds(600))
         var processes = 0
         _ = try survey.run(try #require(.init(rawValue: promise)), seed: 1) {
             processes += 1
             return Ring(flaw, process: processes)
         }
         #expect(survey.verdicts.first { !$0.verdict.isCorrect }?.property == property)
+    }
+
+    /// A ring with one point for each node. Only two nodes of a crowd share one, which goes to the later.
+    private final class Colliding: NamedRing {
+        private var points: [Int: String] = [:]
+        private let capacity: Int
+
+        init(capacity: Int) { self.capacity = capacity }
+
+        private func point(of node: String) -> Int { node.replacing("-7-node", with: "-0-node").hashValue }
+
+        func add(_ node: String) throws {
+            guard points.count < capacity else { throw DeploymentError("it is full") }
+            points[point(of: node)] = node
+        }
+
+        func remove(_ node: String) -> Bool {
+            points[point(of: node)] = nil
+            return true
+        }
+
+        func nodes(of keys: ArraySlice<String>) -> [String] {
+            keys.map { key in points.max { "\($0.key) \(key)".hashValue < "\($1.key) \(key)".hashValue }?.value ?? "" }
+        }
+    }
+
+    @Test(
+        "a crowd shows points that nodes share, and a full ring is no violation",
+        arguments: [
+            ("consistent", 99, ["monotoneOnRemove", "updateEqualsRebuild"]), ("minimal", 99, ["monotoneOnRemove"]),
+            ("deterministic", 99, []), ("consistent", 7, []),
+        ])
+    func crowd(promise: String, capacity: Int, properties: [String]) throws {
+        var survey = RingSurvey(nodes: 4, keys: 400, seed: 1)
+        survey.crowd = RingCrowd(mostNodes: 10, mostKeys: 400, nanoseconds: .seconds(600))
+        _ = try survey.run(try #require(.init(rawValue: promise)), seed: 1) { Colliding(capacity: capacity) }
+        #expect(survey.verdicts.filter { !$0.verdict.isCorrect }.map(\.property) == properties)
+        #expect((survey.untested?.contains("it is full") == true) == (capacity == 7))
     }
 }

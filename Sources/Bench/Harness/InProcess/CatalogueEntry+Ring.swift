@@ -24,7 +24,7 @@ extension CatalogueEntry {
 
     private static func survey(
         _ file: SystemFile, _ options: VariantOptions, _ plan: PlannedTrial, in environment: TrialEnvironment
-    ) throws -> Observations {
+    ) throws -> Observations? {
         let folder = "\(environment.dataFolder)/trial-\(plan.number)-\(getpid())"
         try AtomicFile.makeFolder(folder)
         defer { FileTree.remove(folder) }
@@ -35,6 +35,7 @@ extension CatalogueEntry {
         let figures = try survey.run(promise, seed: plan.seed) {
             try RingAdapter(file, options, log: "\(folder)/adapter.log", environment.interruption)
         }
+        guard !environment.interruption.isRequested else { return nil }
         let lookups = UInt64(survey.lookups)
         measured.windowNanoseconds = 0
         measured.arrivals = ArrivalAccount(offered: lookups, completed: lookups)
@@ -49,6 +50,7 @@ extension CatalogueEntry {
         seen.history = HistoryObservation(plan.isJudged ? survey.verdicts : [.switchedOff])
         seen.history?.promise = promise.rawValue
         seen.notes = ["the lookups of \(file.name) aren't timed, since its adapter takes far longer than a lookup"]
+        if let untested = survey.untested { seen.note(untested: untested) }
         return seen
     }
 }

@@ -33,6 +33,9 @@ struct RingSurvey {
     private let ids: [String: PlacementNodeID]
     private(set) var lookups = 0
     private(set) var verdicts: [JudgedProperty] = []
+    var crowd = RingCrowd()
+    /// What a pass leaves out, with a comma and the reason.
+    private(set) var untested: String?
     /// The first answer that named no member.
     private var stranger: String?
 
@@ -110,7 +113,33 @@ struct RingSurvey {
             owners.ids.count { $0 == ids[joiner] }
         }
         judgeMembership(counts, gained: min(gains.min() ?? 0, gainOfLookalike))
+        if promise != .deterministic, verdicts.allSatisfy(\.verdict.isCorrect) {
+            judgeCrowd(promise, seed: seed, start: start)
+        }
         return figures
+    }
+
+    private mutating func judgeCrowd(_ promise: Promise, seed: UInt64, start: () throws -> any NamedRing) {
+        let found: RingCrowd.Findings
+        do {
+            found = try crowd.examine(comparingOrders: promise == .consistent, seed: seed, start: start)
+        } catch {
+            // A ring may have a capacity.
+            untested = "a ring of up to \(crowd.mostNodes) nodes, because \("\(error)".prefix { $0 != "\n" })"
+            return
+        }
+        lookups += found.lookups
+        let cause = "; two nodes may share a point"
+        if found.reordered > 0 {
+            let subject = "two processes that got \(found.nodes) nodes in another order"
+            add(
+                "updateEqualsRebuild", isBroken: true,
+                "\(subject) placed \(found.reordered) of \(found.keys) keys differently" + cause)
+        }
+        add(
+            "monotoneOnRemove", isBroken: found.strays > 0,
+            "when some of \(found.nodes) nodes left, \(found.strays) of \(found.keys) keys moved between others" + cause
+        )
     }
 
     /// A ring may remove nodes by a prefix, or hash a name and a number without a separator.
