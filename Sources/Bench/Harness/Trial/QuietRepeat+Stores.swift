@@ -10,9 +10,9 @@ extension QuietRepeat {
     /// Replicas that may lag are compared only at the end, so such a key must not be written again at all.
     private static let keysOfLaggingReplicas = 100_000
     /// A recovery may skip the first write after a checkpoint, so most keys must not be written again until the next.
-    private static let keysOfCheckpoints = (count: 10_000, hot: 16.0, shareOfHot: 0.25)
-    /// A slower store would take too long to load and read so many keys.
-    private static let operationsOfFastStore: UInt64 = 2_000
+    private static let keysOfCheckpoints = (count: 256...10_000, hot: 16.0, shareOfHot: 0.25)
+    /// A slow store gets fewer, since it has to load and read them all.
+    private static let keysPerOperation = 5
 
     /// - Parameter operations: those of the trial's window.
     static func ofStore(after seen: Observations, operations: UInt64) -> [QuietRepeat] {
@@ -39,10 +39,10 @@ extension QuietRepeat {
             loaded.plan.inFlight = trial.inFlight
         }
         let keys = keysOfCheckpoints
-        if operations >= operationsOfFastStore, trial.workload.keyCount < keys.count {
-            loaded.plan.workload.keyCount = keys.count
-            loaded.plan.workload.keys = .hotspot(fraction: keys.hot / Double(keys.count), share: keys.shareOfHot)
-        }
+        let affordable = min(keysPerOperation * Int(operations), keys.count.upperBound)
+        let count = max(trial.workload.keyCount, affordable, keys.count.lowerBound)
+        loaded.plan.workload.keyCount = count
+        loaded.plan.workload.keys = .hotspot(fraction: keys.hot / Double(count), share: keys.shareOfHot)
         return [reading.aimed(at: .requests), loaded.aimed(at: .rareWork)]
     }
 

@@ -69,11 +69,12 @@ struct CrashSeriesTests {
         #expect(QuietRepeat.ofPatience(in: plan, hasErrors: false).isEmpty)
     }
 
-    @Test("a fast store's checkpoints come among keys that aren't written again", arguments: [400, 5_000])
-    func keysOfCheckpoints(operations: Int) throws {
+    @Test(
+        "a store's checkpoints come among keys that aren't written again", arguments: [(400, 2_000), (5_000, 10_000)])
+    func keysOfCheckpoints(operations: Int, expected: Int) throws {
         let seen = try ObservedTrial.observations(faults: ObservedTrial.crash)
         let keys = QuietRepeat.ofStore(after: seen, operations: UInt64(operations)).last?.plan.workload.keyCount
-        #expect(keys == (operations == 400 ? seen.measured.plan.workload.keyCount : 10_000))
+        #expect(keys == expected)
     }
 
     @Test(
