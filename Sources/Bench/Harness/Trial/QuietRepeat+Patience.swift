@@ -10,18 +10,25 @@ extension QuietRepeat {
     ///
     /// None unless the usual timeout was shorter, and some operations have failed.
     static func ofPatience(in trial: PlannedTrial, hasErrors: Bool) -> [QuietRepeat] {
-        // Losses of power have tests of their own, and a command may not work twice.
-        guard hasErrors, trial.nodes > 1, trial.repetition == 1, !trial.losesPower, !trial.hasCommands, !trial.isDrill
-        else { return [] }
+        guard hasErrors, trial.nodes > 1, trial.repetition == 1, !trial.isDrill else { return [] }
         let silence = longestSilence(in: trial)
         guard silence >= trial.timeoutNanoseconds + margin else { return [] }
         var patient = QuietRepeat(of: trial, .eachFault)
         patient.isUnderLoad = true
         patient.isPatient = true
         patient.plan = trial
+        // Losses of power have tests of their own, and a command may not work twice.
+        if trial.losesPower || trial.hasCommands { patient.plan.faults.removeAll { !isOfSilence($0.form) } }
         patient.plan.warmUpNanoseconds = 0
         patient.plan.timeoutNanoseconds = silence + margin
         return [patient]
+    }
+
+    private static func isOfSilence(_ fault: Fault?) -> Bool {
+        switch fault {
+        case .partition, .oneWay, .heal, .pause, .resume: true
+        default: false
+        }
     }
 
     private static func longestSilence(in trial: PlannedTrial) -> UInt64 {
@@ -39,22 +46,5 @@ extension QuietRepeat {
             return end - min(end, start)
         }
         return lengths.max() ?? 0
-    }
-}
-
-extension Observations {
-    /// Takes over the violation that such a repeat has found.
-    ///
-    /// Its clients wait so long that service may seem not to come back. So a gap leaves the trial's own pass standing.
-    mutating func add(patientRepeat other: Observations) {
-        let earlier = quietRepeat
-        add(quietRepeat: other, disturbance: nil)
-        let timeout = DurationText.write(other.measured.plan.timeoutNanoseconds)
-        guard quietRepeat?.isCause != true else {
-            notes.append("the wrong answer showed only when clients waited longer; --timeout \(timeout) repeats that")
-            return
-        }
-        if let gap = quietRepeat?.gap { note(untested: "answers after the timeout, because with \(timeout), \(gap)") }
-        quietRepeat = earlier
     }
 }

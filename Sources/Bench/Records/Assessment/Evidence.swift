@@ -43,6 +43,13 @@ struct Evidence {
         return doubt(aboutMalformedAnswers: load.malformedAnswers) ?? blindSpot ?? load.divergence
     }
 
+    /// The first missing piece that neither better aimed faults nor more time would give.
+    var signOfDefect: String? {
+        guard let load = block.load else { return gap }
+        return gapOfSystem ?? lostNode ?? block.servers?.absence ?? unreadWrites(load) ?? endlessLease(load)
+            ?? stuckKey(load)
+    }
+
     private var blindSpot: String? { block.servers?.blindSpots.first { $0 != block.servers?.idlePowerLoss } }
 
     /// A server that is down has no state to compare.

@@ -43,6 +43,28 @@ extension Observations {
             gap: gap ?? disturbance ?? lackOfSign(in: other))
     }
 
+    /// The same for the trial itself with a longer timeout.
+    ///
+    /// Its clients wait so long that they may miss a fault, or the return of service. That leaves the trial's own pass
+    /// standing, but any sign of a defect doesn't.
+    package mutating func add(patientRepeat other: Observations) {
+        let earlier = quietRepeat
+        add(quietRepeat: other, disturbance: nil)
+        let timeout = DurationText.write(other.measured.plan.timeoutNanoseconds)
+        guard quietRepeat?.isCause != true else {
+            notes.append("the wrong answer showed only when clients waited longer; --timeout \(timeout) repeats that")
+            return
+        }
+        let verdicts = ((other.history?.verdicts ?? []) + (other.servers?.verdicts ?? [])).map(\.verdict)
+        if let doubt = Evidence(other, Assessment.facts(in: other)).signOfDefect ?? verdicts.compactMap(\.reason).first
+        {
+            quietRepeat?.gap = "with --timeout \(timeout), \(doubt)"
+            return
+        }
+        if let gap = quietRepeat?.gap { note(untested: "answers after the timeout, because with \(timeout), \(gap)") }
+        quietRepeat = earlier
+    }
+
     /// Names a node that an aimed crash has left unable to run; nil if there is none.
     package var failedRestart: (node: Int, words: String)? {
         guard measured.plan.crashSeries != nil, let incident = measured.incidents?.first(where: { $0.end != nil }),

@@ -67,6 +67,10 @@ struct CrashSeriesTests {
         let timeout = QuietRepeat.ofPatience(in: plan, hasErrors: true).first?.plan.timeoutNanoseconds
         #expect(timeout.map { Double($0) / 1e9 } == seconds)
         #expect(QuietRepeat.ofPatience(in: plan, hasErrors: false).isEmpty)
+        plan.faults.append(try TimedFault(parsing: "3900ms run: true"))
+        #expect(
+            QuietRepeat.ofPatience(in: plan, hasErrors: true).map(\.plan.hasCommands) == (seconds == nil ? [] : [false])
+        )
     }
 
     @Test(
