@@ -26,6 +26,8 @@ public struct DeploymentAbilities {
     package var presentAddresses: [String]?
     /// Whether clients stay with a member that fails, because the promise holds only then.
     package var pinsClients = false
+    /// Whether ``redirectClients`` waits until all replicas have the same data. Nothing may be written meanwhile.
+    package var comparesData = false
     /// Stops or resumes the processes that hold abandoned locks, since a library may renew its locks while it runs.
     /// Throws if those processes have failed to start. Nil if the clients have no library.
     package var setHolders: ((HolderState) throws -> Void)?

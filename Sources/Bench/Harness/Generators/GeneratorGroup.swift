@@ -92,6 +92,7 @@ package final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind 
         case .endBlackout: for session in sessions { session.endBlackout() }
         case .strike(let text): for session in sessions { session.strike(try Fault(parsing: text)) }
         case .noteDeath: for session in sessions(first: true) { session.noteDeath() }
+        case .restStakes: for session in sessions(first: true) { session.restStakes() }
         case .beginPeriod(let text): for session in sessions { session.beginPeriod(since: text) }
         case .noteEndOfCommands: for session in sessions { session.noteEndOfCommands() }
         case .pauseHolder: for session in sessions(first: true) { session.pauseHolder() }

@@ -39,6 +39,7 @@ package enum LoadOrder: Sendable, Codable {
     case strike(String)
     /// The kill of a node, which was the latest strike, is complete.
     case noteDeath
+    case restStakes
     /// A user's command has been started; the text is its fault's.
     case beginPeriod(String)
     /// None of the user's commands runs any more.

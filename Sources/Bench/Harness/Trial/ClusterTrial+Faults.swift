@@ -98,8 +98,14 @@ extension ClusterTrial {
                 break
             }
             inject(losses, as: role)
-            deployment.abilities.redirectClients?()
+            redirectClients()
         }
+    }
+
+    /// Waits for the nodes to recover from the faults.
+    func redirectClients() {
+        if deployment.abilities.comparesData { load.ask(.restStakes, parts: 1) }
+        deployment.abilities.redirectClients?()
     }
 
     private var furtherLosses: FurtherLosses? { FurtherLosses(after: plan, isSearch: environment.isSearch) }

@@ -264,7 +264,7 @@ extension ClusterTrial {
         if let danger = data.watch?.danger { seen.notes.append(danger) }
         // The faults end with a node's death, and may leave others down.
         let mayRecover = !(plan.followsEvents && deployment.hasLostNode)
-        if mayRecover { deployment.abilities.redirectClients?() }
+        if mayRecover { redirectClients() }
         let generators = reports.prefix(load.loadParts).compactMap(\.self)
         fill(from: generators)
         let status = readFinalState(waiting: mayRecover)

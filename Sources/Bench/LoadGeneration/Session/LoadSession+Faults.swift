@@ -62,6 +62,8 @@ extension LoadSession {
         }
     }
 
+    package func restStakes() { loop.perform { [self] in stakes?.rest() } }
+
     /// Puts the promise at stake in a fault that is about to strike, by its position in the plan.
     package func stake(before fault: Int) {
         loop.perform { [self] in stakes?.place(before: fault, at: MonotonicClock.now()) }

@@ -266,6 +266,11 @@ final class StakedWrites<Operation>: Stakes {
 
     func noteCommand(at now: UInt64) {}
 
+    func rest() {
+        outage.latest += 1
+        replicas.latestTicker += 1
+    }
+
     func settle(at now: UInt64, then done: @escaping () -> Void) {
         isSettled = true
         replicas.watch?.stop()

@@ -47,6 +47,9 @@ protocol Stakes: AnyObject {
     /// Notes that a user's command has begun. It may restart a node, now or much later.
     func noteCommand(at now: UInt64)
 
+    /// Ends the writes that follow a fault, until the next one strikes.
+    func rest()
+
     /// Tests what is still at stake, once the load has ended.
     func settle(at now: UInt64, then done: @escaping () -> Void)
 
@@ -69,6 +72,7 @@ protocol Stakes: AnyObject {
 extension Stakes {
     var pauseBeforeLoad: UInt64 { 0 }
     func noteDeath(at now: UInt64) {}
+    func rest() {}
     var receipts: [StakeReceipt] { [] }
     func seenCrashes(gone: Set<Int>) -> [FaultTimes.Crash] { [] }
 }

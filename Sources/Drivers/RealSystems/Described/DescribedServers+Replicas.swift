@@ -52,9 +52,9 @@ extension DescribedServers {
         if found.values.contains(true), let server = firstRunningServer(lackingMarkIn: found, control) {
             return "after the load, \(server) lacked an older write that others still had"
         }
-        // Staked writes go on for 30 s after a recovery, so the replicas may never be seen equal until then.
         return ReplicaComparison().awaitEqualData(
-            on: replicated, within: .seconds(35), naming: { name(of: ServerPlace($0)) }, control)
+            on: replicated, within: ReplicaComparison.patienceAfterFaults, naming: { name(of: ServerPlace($0)) },
+            control)
     }
 
     /// Writes marks until one can be read at every running server, or the time is over. Returns the last one.

@@ -86,6 +86,7 @@ final class DescribedServers: ServerGroup {
     /// The load's clients delete key by key from running servers.
     var removesData: Bool { lent?.servers.removesData ?? false }
     var pinsClients: Bool { [ConsistencyModel.sequential, .session].contains { $0.rawValue == system.promise } }
+    var comparesData: Bool { lent?.servers.comparesData ?? false }
     var findings: [JudgedProperty] { lent?.servers.findings ?? evidence.findings }
     var removalAdvice: String? { "there they have hyphens in place of the colons; remove them by hand" }
 

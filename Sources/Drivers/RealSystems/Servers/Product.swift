@@ -140,6 +140,8 @@ protocol ServerGroup: AnyObject, Sendable {
     var removesData: Bool { get }
     /// See `DeploymentAbilities.pinsClients`.
     var pinsClients: Bool { get }
+    /// See `DeploymentAbilities.comparesData`.
+    var comparesData: Bool { get }
     /// See `DeploymentAbilities.setHolders`.
     var setHolders: ((HolderState) throws -> Void)? { get }
     var struckHolders: Int { get }
@@ -192,6 +194,7 @@ protocol ServerGroup: AnyObject, Sendable {
 extension ServerGroup {
     var removesData: Bool { true }
     var pinsClients: Bool { false }
+    var comparesData: Bool { self is any ReplicatedServers }
     var setHolders: ((HolderState) throws -> Void)? { nil }
     var struckHolders: Int { 0 }
     var findings: [JudgedProperty] { [] }

@@ -179,6 +179,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
             surround: surround, redirectClients: prepareFinalReads,
             invitation: invitation, shared: self as? any SharedDeployment)
         abilities.pinsClients = servers.pinsClients
+        abilities.comparesData = servers.comparesData
         abilities.setHolders = servers.setHolders
         abilities.expectCommand = servers.expectCommand
         abilities.struckHolders = { [servers] in servers.struckHolders }

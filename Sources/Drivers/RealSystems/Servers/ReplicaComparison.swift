@@ -43,7 +43,7 @@ extension DataDigest {
 /// Compares the load's data on servers. A replica may have lost a part of it, and still follow.
 struct ReplicaComparison: Sendable {
     /// Replicas may still have to connect after a fault, and Sentinel is slow to depose a primary.
-    private static let patienceAfterFaults = UInt64.seconds(60)
+    static let patienceAfterFaults = UInt64.seconds(60)
 
     private static let hiddenRole =
         "didn't say whether it is a primary or follows one"
