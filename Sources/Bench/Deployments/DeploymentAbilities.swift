@@ -47,6 +47,8 @@ public struct DeploymentAbilities {
     package var nextLoss: (() -> LossRole?)?
     /// Holds one of the members between two steps of its work, for its kill. Nil if their calls can't be seen.
     package var aimCrash: ((_ members: [NodeID], _ inRecovery: Bool) -> CrashTarget)?
+    /// Waits until a member that takes over from a killed one is held in that way, or service is back.
+    package var awaitTakeover: ((_ isServing: () -> Bool) -> NodeID?)?
     /// Says why such a hold can't meet some steps; nil if no such step was seen.
     package var stepsOutOfReach: (() -> String?)?
     /// Is called just before a user's command starts.

@@ -44,6 +44,19 @@ struct StepGapsTests {
         #expect(gaps.hasUntestedTakeover != isUsual)
     }
 
+    @Test("each step of a takeover gets one crash, and a usual step none")
+    func crashesInTakeover() {
+        var gaps = StepGaps(tellsMembersApart: false)
+        for step in [StepGaps.Step.answer, .file("/log"), .answer] { _ = gaps.gap(before: step, of: 1, in: 0) }
+        gaps.noteKill(of: 0)
+        let steps: [StepGaps.Step] = [.file("/log"), .answer, .truncation("log"), .file("/log"), .answer]
+        let crashes = (steps + steps).enumerated().filter { _, step in
+            gaps.gap(before: step, of: 2, in: 1).flatMap { gaps.takeCrash(in: $0, .ofTakeover) } != nil
+        }
+        #expect(crashes.map(\.offset).starts(with: [2, 3]))
+        #expect(crashes.allSatisfy { $0.offset % steps.count > 1 })
+    }
+
     @Test("a step that only a later recovery has gets a crash at once, and only one")
     func laterRecovery() {
         var gaps = StepGaps(tellsMembersApart: false)

@@ -44,7 +44,7 @@ extension ClusterTrial {
             }
             let elapsed = MonotonicClock.now() - startOfKind
             if quiet.plan.hasBusyHolders {
-                guard QuietRepeat.hasTimeForBusyHolders(after: withBusyHolders, nanoseconds: elapsed) else { break }
+                guard QuietRepeat.hasTimeForBusyHolders(after: withBusyHolders, nanoseconds: elapsed) else { continue }
                 withBusyHolders += 1
             }
             seen = run(quiet, of: system, after: seen, environment)

@@ -68,6 +68,7 @@ struct DeployedTarget: FaultTarget {
     func aimCrash(at nodes: [NodeID], inRecovery: Bool) -> CrashTarget {
         deployment.abilities.aimCrash?(nodes, inRecovery) ?? .none
     }
+    func awaitTakeover() -> NodeID? { deployment.abilities.awaitTakeover?(hasServedWrite) }
     func state(of node: Int) -> NodeState? { nil }
 
     func leader(among nodes: [Int]) -> NodeID? { deployment.leader(among: nodes) }

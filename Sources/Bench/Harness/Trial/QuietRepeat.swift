@@ -46,14 +46,18 @@ struct QuietRepeat {
         }
         var repeats = ofCounter(after: seen, isSearch: isSearch) + ofLeases(after: seen, isSearch: isSearch)
         let operations = seen.draft.allOperations.completed
+        var takeovers: [QuietRepeat] = []
         if !isSearch {
-            repeats += ofTransfers(after: seen, isBank: isBank) + ofStore(after: seen, operations: operations)
+            let loaded = ofTransfers(after: seen, isBank: isBank) + ofStore(after: seen, operations: operations)
+            takeovers = ofTakeovers(after: seen, like: loaded.first)
+            repeats += loaded + takeovers
             repeats += ofPatience(in: trial, hasErrors: seen.draft.allOperations.errorCount > 0)
         }
         guard !repeats.isEmpty else { return [] }
         let record = Assessment.record(of: seen)
         for place in repeats.indices {
             repeats[place].plan.crashSeries?.operationsOfWindow = operations
+            repeats[place].plan.crashSeries?.areTakeoversTested = !takeovers.isEmpty
         }
         return record.verdict.isCorrect ? repeats : []
     }

@@ -16,6 +16,8 @@ struct CrashRounds {
     private let series: CrashSeries
     private var rounds = 0
     private var inRecoveries = 0
+    /// The latest rounds that have met no step.
+    private var vainRounds = 0
     private var isInRecovery = false
     private var bestOfRound = CrashTarget.none
     /// The same for the latest round outside a recovery.
@@ -26,12 +28,15 @@ struct CrashRounds {
     init(_ series: CrashSeries) { self.series = series }
 
     var faultsPerRound: Int { series.faultsPerRound }
+    var nodesOfTakeovers: [Int]? { series.focus.nodesOfTakeovers }
 
     /// What would stay untested if the series ended now.
     var omission: CrashSeries.Omission? {
         if latestBest == .newStep { return .steps }
-        return series.focus == .requests || isRecoveryTested ? nil : .recoveries
+        return !testsRecoveries || isRecoveryTested ? nil : .recoveries
     }
+
+    private var testsRecoveries: Bool { series.focus == .all || series.focus == .rareWork }
 
     mutating func note(_ target: CrashTarget) { bestOfRound = max(bestOfRound, target) }
 
@@ -47,13 +52,16 @@ struct CrashRounds {
         guard count == (rounds + 1) * series.faultsPerRound else { return nil }
         endRound()
         guard elapsed <= CrashSeries.longestNanoseconds else { return Sequel(aimsAtRecovery: false, goesOn: false) }
+        // Only the death of some nodes causes a takeover.
+        let counted = nodesOfTakeovers == nil ? rounds - inRecoveries : vainRounds
         return Sequel(
-            aimsAtRecovery: series.focus != .requests && inRecoveries < Self.mostInRecoveries,
-            goesOn: rounds - inRecoveries < series.leastRounds || latestBest != .none)
+            aimsAtRecovery: testsRecoveries && inRecoveries < Self.mostInRecoveries,
+            goesOn: counted < series.leastRounds || latestBest != .none)
     }
 
     private mutating func endRound() {
         rounds += 1
+        vainRounds = bestOfRound == .none ? vainRounds + 1 : 0
         if isInRecovery { inRecoveries += 1 } else { latestBest = bestOfRound }
         if bestOfRound == .newStep { isRecoveryTested = false }
         bestOfRound = .none

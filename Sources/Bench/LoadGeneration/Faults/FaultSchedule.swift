@@ -48,8 +48,8 @@ package struct FaultSchedule {
     private var lengths = FaultLengths()
     /// Nil unless the kills are aimed.
     private var crashes: CrashRounds?
-    /// Whether a node waits in its recovery for the next fault.
-    private var isAimedAtRecovery = false
+    /// Whether a node waits in its recovery or its takeover for the next fault.
+    private var isAimed = false
     /// The latest fault, and the node that led then.
     private var latest: (fault: TimedFault, leader: NodeID?)?
     /// The client that the last `pause holder` has paused.
@@ -128,8 +128,8 @@ package struct FaultSchedule {
                 holder = client
                 heldSince = time - min(time, start)
             }
-            let text = next.text(holder: holder)
             let leader = leader(for: next, target)
+            let text = killOfLeaderForTakeover(leader) ?? next.text(holder: holder)
             let letter = next.cue?.leaderLetter
             if leader == nil, active.resolver.needsLeader(text) || (letter != nil && cues.outcome?.isMissed != true) {
                 let deadline = electionDeadline ?? target.now + electionNanoseconds
@@ -143,15 +143,16 @@ package struct FaultSchedule {
             let isFirstOfKills = next.form?.isPlainKill == true && latest?.fault.strikesTogether(with: next) != true
             latest = (next, leader)
             let isNamed = letter.map { give($0, to: leader, target) } ?? true
-            if isFirstOfKills, !isAimedAtRecovery { aimCrash(letters.numbered(text), leader: leader, target) }
+            if isFirstOfKills, !isAimed { aimCrash(letters.numbered(text), leader: leader, target) }
             let record = inject(letters.numbered(text), leader: leader, continuesLoss: continuesLoss, target)
-            isAimedAtRecovery = false
+            isAimed = false
             records.append(record)
             endWait(lacksLeader: !isNamed, target)
             // A node loses power only at the end of that fault's work.
             let since = next.form?.powerLoss == nil ? record.afterNanoseconds : target.now &- start
             if record.failure == nil { lengths.note(next, at: heldSince ?? since) }
             pollDeaths(target)
+            aimAtTakeover(target)
             endRoundOfCrashes(target)
         }
         guard followsEvents, left.isEmpty, isDue(target) else { return }
@@ -161,9 +162,34 @@ package struct FaultSchedule {
 
     private mutating func aimCrash(_ text: String, leader: NodeID?, _ target: any FaultTarget) {
         // A kill that finds no node is missed when it is injected.
-        guard crashes != nil, let kill = try? active.resolver.resolve(text, leader: leader) else { return }
+        guard let crashes, crashes.nodesOfTakeovers == nil,
+            let kill = try? active.resolver.resolve(text, leader: leader)
+        else { return }
         let point = target.aimCrash(at: kill.fault.nodes + companions(of: kill), inRecovery: false)
-        crashes?.note(point)
+        self.crashes?.note(point)
+    }
+
+    /// The first kill of a round of takeovers, if the leader may get it.
+    private func killOfLeaderForTakeover(_ leader: NodeID?) -> String? {
+        guard let crashes, let leader, crashes.nodesOfTakeovers?.contains(Int(leader.rawValue)) == true else {
+            return nil
+        }
+        return records.count.isMultiple(of: crashes.faultsPerRound) ? "\(Fault.kill(leader))" : nil
+    }
+
+    /// After the first kill of a round of takeovers, gives the second one to the node that takes over.
+    private mutating func aimAtTakeover(_ target: any FaultTarget) {
+        guard let nodes = crashes?.nodesOfTakeovers, active.dead.count == 1, let dead = active.dead.first,
+            let kill = left.first?.form, kill.isPlainKill, left.count >= 3
+        else { return }
+        let held = target.awaitTakeover()
+        crashes?.note(held == nil ? .none : .newStep)
+        let others = kill.nodes + nodes.map { NodeID(UInt32($0)) }
+        guard let second = held ?? others.first(where: { $0 != dead }) else { return }
+        for (place, fault) in zip(left.indices, [Fault.kill(second), .restart(dead), .restart(second)]) {
+            left[place].text = "\(fault)"
+        }
+        isAimed = true
     }
 
     private mutating func endRoundOfCrashes(_ target: any FaultTarget) {
@@ -192,7 +218,7 @@ package struct FaultSchedule {
             left[restarts.startIndex + place].text = "\(Fault.restart(node))"
         }
         left[kills.startIndex].cue = .atOnce
-        isAimedAtRecovery = true
+        isAimed = true
         return true
     }
 

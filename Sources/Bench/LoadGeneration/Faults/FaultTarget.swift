@@ -30,6 +30,8 @@ package protocol FaultTarget {
     func prepare(forFault number: Int)
     /// Waits until one of the nodes is between two steps of its work, and keeps it there until its kill.
     func aimCrash(at nodes: [NodeID], inRecovery: Bool) -> CrashTarget
+    /// The same for a node that takes over from the one just killed; nil if none comes to a step that needs a crash.
+    func awaitTakeover() -> NodeID?
     /// Applies a fault to nodes and clients.
     func apply(_ fault: Fault) throws
     /// Applies a `power-off`, which has a position in the plan. The other nodes lose power at the same moment, by the next faults.
@@ -55,6 +57,8 @@ extension FaultTarget {
     package func prepare(forFault number: Int) {}
 
     package func aimCrash(at nodes: [NodeID], inRecovery: Bool) -> CrashTarget { .none }
+
+    package func awaitTakeover() -> NodeID? { nil }
 
     package func cutPower(_ fault: Fault, number: Int, along others: [NodeID]) throws { try apply(fault) }
 

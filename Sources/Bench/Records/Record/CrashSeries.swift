@@ -1,11 +1,18 @@
 /// Repeated faults whose kills are aimed between two steps of a node. They end early once each step has had a crash.
 package struct CrashSeries: Sendable, Hashable {
     /// The steps that get the crashes.
-    package enum Focus: Sendable {
+    package enum Focus: Sendable, Hashable {
         case all
         case requests
         /// Those that few requests have, as in a checkpoint, and those of a recovery.
         case rareWork
+        /// Those that one of these nodes takes because another has died. A round kills two, and restarts them in that order.
+        case takeovers(among: [Int])
+
+        /// Nil unless it is on takeovers.
+        package var nodesOfTakeovers: [Int]? {
+            if case .takeovers(let nodes) = self { nodes } else { nil }
+        }
     }
 
     /// The steps that may have had no crash.
@@ -19,11 +26,13 @@ package struct CrashSeries: Sendable, Hashable {
     package static let longestNanoseconds = UInt64.seconds(45)
 
     package let faultsPerRound: Int
-    /// These rounds come even if they find no step.
+    /// These rounds come even if they find no step. For takeovers, so many in a row must find none.
     package let leastRounds: Int
     package let focus: Focus
     /// The operations of the trial's own window. Work that came then may need as many again.
     package var operationsOfWindow: UInt64 = 0
+    /// Whether the trial has a series for takeovers.
+    package var areTakeoversTested = false
 
     package init(faultsPerRound: Int, leastRounds: Int, focus: Focus = .all) {
         self.faultsPerRound = faultsPerRound

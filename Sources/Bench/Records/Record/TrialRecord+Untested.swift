@@ -15,7 +15,7 @@ extension TrialRecord {
 
     /// All such properties in one phrase; nil if there is none.
     fileprivate var untestedProperties: String? {
-        let properties = allUntested.map { String($0.prefix { $0 != "," }) }
+        let properties = allUntested.map { String($0.prefix { $0 != "," }) }.uniqued()
         return properties.isEmpty ? nil : properties.joined(separator: "; ")
     }
 }

@@ -32,7 +32,11 @@ final class CrashAim: CallWatcher {
     /// How long a start may take, and how long its work may go on when the member takes connections.
     private static let recoveryNanoseconds = (closed: UInt64.seconds(10), open: UInt64.milliseconds(300))
 
+    /// How long a takeover may take, and how long its work may go on when service is back.
+    private static let takeoverNanoseconds = (unserved: UInt64.seconds(15), served: UInt64.milliseconds(300))
+
     private let state: Guarded<State>
+    private let series: CrashSeries
     private let stages: [Stage]
     /// The answers after which no rare work is to be expected any more; nil if it doesn't wait for such work.
     private let ampleAnswers: UInt64?
@@ -47,6 +51,7 @@ final class CrashAim: CallWatcher {
     /// Nil unless the plan's kills are aimed.
     init?(_ plan: PlannedTrial, in layout: Layout, isCancelled: @escaping @Sendable () -> Bool) {
         guard let series = plan.crashSeries else { return nil }
+        self.series = series
         ampleAnswers = series.focus == .requests ? nil : series.operationsOfWindow / UInt64(plan.nodes)
         let first: [Stage] = [(.betweenFiles, .milliseconds(100)), (.untested, .milliseconds(200))]
         stages =
@@ -54,6 +59,7 @@ final class CrashAim: CallWatcher {
             case .all: first + [(.testedOnce, Self.rareNanoseconds)]
             case .requests: first + [(.testedOnce, .seconds(2))]
             case .rareWork: [(.rare, Self.rareNanoseconds)]
+            case .takeovers: [(.ofTakeover, 0)]
             }
         clientPorts = layout.ports.map { $0.first ?? 0 }
         self.isCancelled = isCancelled
@@ -83,6 +89,14 @@ final class CrashAim: CallWatcher {
         while heldTarget == nil, !patience.isOver, !areOpen() { awaitHold(for: .milliseconds(20)) }
         awaitHold(for: Self.recoveryNanoseconds.open)
         return disarm()
+    }
+
+    /// Returns the member that is held in its takeover; nil if none is. The kill before it has armed the hold.
+    func awaitTakeover(isServing: () -> Bool) -> Int? {
+        let patience = Patience(nanoseconds: Self.takeoverNanoseconds.unserved, isCancelled: isCancelled)
+        repeat { awaitHold(for: .milliseconds(20)) } while heldTarget == nil && !patience.isOver && !isServing()
+        awaitHold(for: Self.takeoverNanoseconds.served)
+        return disarm() == .none ? nil : state.value.held?.call.member
     }
 
     private func arm(_ members: [Int], _ demand: StepGaps.Demand) {
@@ -117,7 +131,16 @@ final class CrashAim: CallWatcher {
     }
 
     func noteMappedFiles(of processes: [pid_t]) {
-        let paths = processes.flatMap { (try? WritableFiles.mappedFiles(of: $0)) ?? [] }
+        var paths: [String] = []
+        for process in processes {
+            do {
+                paths += try WritableFiles.mappedFiles(of: process)
+            } catch {
+                // One that has ended meanwhile has no maps.
+                guard ProcessStates.of(process).contains(where: { !"ZX".unicodeScalars.contains($1) }) else { continue }
+                unseenWrites.set("a node's mapped files couldn't be listed")
+            }
+        }
         // Shared memory holds no lasting state.
         guard let path = paths.first(where: { !$0.hasPrefix("/dev/") && !$0.hasSuffix("-shm") }) else { return }
         unseenWrites.set("a node writes to '\(path.split(separator: "/").last ?? "")' through mapped memory")
@@ -125,11 +148,15 @@ final class CrashAim: CallWatcher {
 
     /// Says why no crash can be aimed at some steps; nil if no such step was seen.
     var stepsOutOfReach: String? {
-        let takeover = "other nodes take further steps while one is down, and a crash there would be a second fault"
-        return unseenWrites.value ?? (state.value.gaps.hasUntestedTakeover ? takeover : nil)
+        let takeover = "other nodes take further steps while one is down; to test those, let a fault kill two nodes"
+        let lacksTakeover = !series.areTakeoversTested && state.value.gaps.hasUntestedTakeover
+        return unseenWrites.value ?? (lacksTakeover ? takeover : nil)
     }
 
     func noteKill(of member: Int) {
+        if let nodes = series.focus.nodesOfTakeovers, state.value.gaps.areAllUp {
+            arm(nodes.filter { $0 != member }, .ofTakeover)
+        }
         state.update { $0.gaps.noteKill(of: member) }
     }
 

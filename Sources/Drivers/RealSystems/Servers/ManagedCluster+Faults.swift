@@ -75,8 +75,9 @@ extension ManagedCluster {
         power?.note(fault)
         switch fault {
         case .kill(let node):
-            try crash(Int(node.rawValue))
+            // Another member may take over before this one is seen to be dead.
             crashAim?.noteKill(of: Int(node.rawValue))
+            try crash(Int(node.rawValue))
         case .killAt(let node, _) where fault.powerLoss != nil:
             try cutPower(of: Int(node.rawValue), isTorn: fault.powerLoss == .torn)
         case .client: break

@@ -197,6 +197,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
                     guard inRecovery else { return aim.aim(at: members) }
                     return aim.aimAtRecovery(of: members) { members.allSatisfy(managed.takesConnections) }
                 }
+                abilities.awaitTakeover = { aim.awaitTakeover(isServing: $0).map { NodeID(UInt32($0)) } }
                 abilities.stepsOutOfReach = { aim.stepsOutOfReach }
             }
             // A restart could hide that a node hasn't come back.

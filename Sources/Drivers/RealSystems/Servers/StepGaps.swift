@@ -53,6 +53,8 @@ struct StepGaps: Sendable {
         case rare
         /// Untested in a recovery, beside a change on the disk, and no part of a usual request.
         case ofRecovery
+        /// The same in a takeover.
+        case ofTakeover
     }
 
     fileprivate enum Label: Hashable {
@@ -100,6 +102,7 @@ struct StepGaps: Sendable {
     private var crashes: [Gap: Int] = [:]
     /// A recovery may use the steps of a checkpoint, with other data at stake.
     private var crashedInRecovery: Set<Gap> = []
+    private var crashedInTakeover: Set<Gap> = []
     /// The members that are down, and all that have been since none was.
     private var down: Set<Int> = []
     private var struck: Set<Int> = []
@@ -111,6 +114,8 @@ struct StepGaps: Sendable {
 
     /// Whether members do something only while another is down. A crash there would be a second fault at once.
     var hasUntestedTakeover: Bool { ofSurvivors.subtracting(ofWholeCluster).contains { crashes[$0] == nil } }
+
+    var areAllUp: Bool { down.isEmpty }
 
     mutating func noteKill(of member: Int) {
         down.insert(member)
@@ -173,12 +178,19 @@ struct StepGaps: Sendable {
         case .testedOnce: isWanted = earlier <= 1
         case .rare: isWanted = earlier == 0 && gap.before.isOnDisk && sighting.isRare
         case .ofRecovery: return takeCrashInRecovery(sighting)
+        case .ofTakeover: return takeCrashInTakeover(sighting)
         }
         guard isWanted, !sighting.isSpared else { return nil }
         crashes[gap] = earlier + 1
         // What a recovery loses with a file depends on where the last crash has left the work.
         if earlier == 0 { crashedInRecovery = crashedInRecovery.filter { $0.after.withoutName != .name(nil) } }
         return earlier == 0 ? .newStep : .testedStep
+    }
+
+    private mutating func takeCrashInTakeover(_ sighting: Sighting) -> CrashTarget? {
+        let gap = sighting.isFirst ? sighting.named : sighting.gap
+        guard gap.mayLoseData, !ofWholeCluster.contains(sighting.named) else { return nil }
+        return crashedInTakeover.insert(gap).inserted ? .newStep : nil
     }
 
     private mutating func takeCrashInRecovery(_ sighting: Sighting) -> CrashTarget? {

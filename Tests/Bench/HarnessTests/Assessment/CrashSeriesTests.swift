@@ -45,6 +45,42 @@ struct CrashSeriesTests {
         #expect(series([], recoveries: Array(repeating: true, count: 20)) == ("crrrrrrrrrrrrrrc", .recoveries))
     }
 
+    @Test("takeovers end when each node has died in vain in a row")
+    func endOfTakeovers() {
+        #expect(series([.none, .newStep, .none, .newStep], focus: .takeovers(among: [0, 1])) == ("cccccc", nil))
+    }
+
+    @Test(
+        "only nodes that the faults have down together get crashes in takeovers",
+        arguments: [
+            ("1s kill 0; 2s restart 0; 3s kill 1; 4s restart 1", nil),
+            ("1s kill 0; 2s kill 2; 3s restart 0; 3s restart 2", [0, 2]),
+        ] as [(String, [Int]?)])
+    func takeovers(planned: String, nodes: [Int]?) throws {
+        let seen = try ObservedTrial.observations(faults: planned.split(separator: "; ").map(String.init))
+        let plan = QuietRepeat.ofTakeovers(after: seen, like: nil).first?.plan
+        #expect(plan?.crashSeries?.focus.nodesOfTakeovers == nodes)
+        let kills = plan?.faults.prefix(8).map(\.text).filter { $0.hasPrefix("kill") }
+        #expect(kills == nodes.map { _ in ["kill 2", "kill 0", "kill 0", "kill 2"] })
+    }
+
+    @Test(
+        "a defect in the repeat with a longer timeout undoes the pass, and a late return of service doesn't",
+        arguments: ["divergence", "absence", "undecided", "late"])
+    func defectOfPatientRepeat(kind: String) throws {
+        var seen = try ObservedTrial.observations(faults: ObservedTrial.crash)
+        var repetition = kind == "late" ? try ObservedTrial.refusingWrites(1_000..<4_000) : seen
+        if kind == "divergence" { repetition.load?.divergence = "the replicas differ" }
+        if kind == "absence" { repetition.servers?.absence = "node 0 serves no more" }
+        if kind == "undecided" {
+            let verdict = Verdict.unknown(reason: "a token went back")
+            repetition.history?.verdicts = [JudgedProperty(property: "fencing", verdict: verdict, basis: "")]
+        }
+        seen.add(patientRepeat: repetition)
+        #expect(seen.assessed.verdict.isCorrect == (kind == "late"))
+        #expect((seen.assessed.untested != nil) == (kind == "late"))
+    }
+
     @Test("slow restarts end it even before its least rounds, and it names what is left")
     func timeLimit() {
         #expect(series([.newStep], secondsEach: 50) == ("c", .steps))

@@ -39,6 +39,15 @@ struct AimedCrashTests {
         #expect((3..<24).contains(crashes))
     }
 
+    @Test(
+        "a takeover gets crashes if the faults have two nodes down", .enabled(if: Tier.isAll),
+        arguments: ["truncating", "renaming"])
+    func takeover(way: String) async throws {
+        let run = try await OwnSystem.run(
+            OwnSystem.smallStore("standby.py", way: way, nodes: 2), Self.flags.replacing("kill 0", with: "kill all"))
+        #expect(run.result.status == (way == "renaming" ? 0 : 4), "\(run.result.testDescription)")
+    }
+
     @Test("without the filter, a pass says that no crash was aimed", .enabled(if: Tier.isAll))
     func unfiltered() async throws {
         let run = try await OwnSystem.run(store("renaming") + "watch-connections: false\n", Self.flags)
