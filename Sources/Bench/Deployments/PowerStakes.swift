@@ -53,8 +53,8 @@ package protocol BlackoutLoad {
     /// Nil if the load is lost.
     var writeProgress: BlackoutProgress? { get }
 
-    /// Makes writes in a row for a moment, and returns ``BlackoutWrites/earlier`` with them.
-    func writeInRow() -> [Range<UInt64>]
+    /// Makes writes in a row, and returns ``BlackoutWrites/earlier`` with them.
+    func write(_ row: WriteRow, isCancelled: @escaping @Sendable () -> Bool) -> [Range<UInt64>]
 
     /// Begins some more writes.
     func exposeWrites()

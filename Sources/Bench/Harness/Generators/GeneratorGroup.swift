@@ -86,10 +86,12 @@ package final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind 
         case .challengeSuccessors: for session in sessions(first: true) { session.challengeSuccessors() }
         case .beginBlackout: for session in sessions { session.beginBlackout() }
         case .writeInBlackout(let role): for session in sessions(first: true) { session.writeInBlackout(role) }
-        case .writeInRow(let time): for session in sessions(first: true) { session.writeInRow(for: time) }
+        case .writeInRow(let row): for session in sessions(first: true) { session.write(row) }
         case .exposeWrites: for session in sessions(first: true) { session.exposeWrites() }
         case .sendWitnesses: for session in sessions(first: true) { session.sendWitnesses() }
         case .endBlackout: for session in sessions { session.endBlackout() }
+        case .holdUsersUntilRead: for session in sessions { session.holdUsersUntilRead() }
+        case .readLatestWrites: for session in sessions { session.readLatestWrites() }
         case .strike(let text): for session in sessions { session.strike(try Fault(parsing: text)) }
         case .noteDeath: for session in sessions(first: true) { session.noteDeath() }
         case .restStakes: for session in sessions(first: true) { session.restStakes() }

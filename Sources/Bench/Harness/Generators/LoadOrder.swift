@@ -28,13 +28,15 @@ package enum LoadOrder: Sendable, Codable {
     case startHoldersForPause
     case succeedPausedHolders
     case challengeSuccessors
-    /// The next six are for the time in which all nodes are about to lose power.
+    /// The next eight are for the time in which all nodes are about to lose power.
     case beginBlackout
     case writeInBlackout(BlackoutRole)
-    case writeInRow(forNanoseconds: UInt64)
+    case writeInRow(WriteRow)
     case exposeWrites
     case sendWitnesses
     case endBlackout
+    case holdUsersUntilRead
+    case readLatestWrites
     /// A fault, as text.
     case strike(String)
     /// The kill of a node, which was the latest strike, is complete.

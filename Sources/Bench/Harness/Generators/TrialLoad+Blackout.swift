@@ -7,7 +7,6 @@ import ProtocolKit
 extension TrialLoad: BlackoutLoad {
     /// How long the next operation of the load may take to end, and how long all may take. Some wait at a paused node.
     private static let drainNanoseconds = (next: UInt64.milliseconds(250), all: UInt64.seconds(3))
-    private static let rowNanoseconds = UInt64.milliseconds(250)
 
     func holdUsers() -> BlackoutWrites? {
         ask(.beginBlackout)
@@ -42,10 +41,10 @@ extension TrialLoad: BlackoutLoad {
 
     var writeProgress: BlackoutProgress? { status().blackoutProgress }
 
-    func writeInRow() -> [Range<UInt64>] {
-        ask(.writeInRow(forNanoseconds: Self.rowNanoseconds), parts: 1)
+    func write(_ row: WriteRow, isCancelled: @escaping @Sendable () -> Bool) -> [Range<UInt64>] {
+        ask(.writeInRow(row), parts: 1)
         // The last write may wait at a paused node.
-        let patience = Patience(nanoseconds: 2 * Self.rowNanoseconds)
+        let patience = Patience(nanoseconds: row.nanoseconds + .milliseconds(250), isCancelled: isCancelled)
         while !patience.isOver, status().isWritingInRow { Pause.milliseconds(10) }
         return status().blackoutWrites?.earlier ?? []
     }

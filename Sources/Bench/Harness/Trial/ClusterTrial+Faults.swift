@@ -52,8 +52,8 @@ extension ClusterTrial {
         guard deployment.abilities.aimCrash != nil else {
             return untested + "that needs a seccomp filter, and 'watch-connections' is off or the kernel has none"
         }
-        guard plan.crashSeries?.faultsPerRound != plan.faults.count else { return nil }
         if let reason = deployment.abilities.stepsOutOfReach?() { return untested + reason }
+        guard plan.crashSeries?.faultsPerRound != plan.faults.count else { return nil }
         switch schedule.omission {
         case .steps:
             return untested + "some steps were left when the series had reached its time or its number of crashes"
@@ -129,7 +129,14 @@ extension ClusterTrial {
         let label = "further power-off \(seen.furtherLosses.count + 1) of at most \(FurtherLosses.most)"
         var target = faultTarget(after: seen.faults.count + seen.furtherLosses.joined().count) { [self] fault in
             environment.live?.strike(label)
-            if fault?.isRestart == true { load.releaseUsers() }
+            // The nodes restart in their order.
+            if fault == .restart(NodeID(UInt32(plan.nodes - 1))) { load.ask(.readLatestWrites) }
+        }
+        if role.comesUnderLoad {
+            target.afterDeath = { [load] in
+                load.tell(.noteDeath)
+                load.ask(.holdUsersUntilRead)
+            }
         }
         target.lossRole = role
         if role == .plain {

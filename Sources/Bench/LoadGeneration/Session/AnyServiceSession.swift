@@ -28,6 +28,8 @@ protocol AnyServiceSession: AnyObject {
     /// Nil unless this generator puts a lock service's promise at stake in faults.
     func makeLockVisits() -> Visits?
     func expectPowerLoss()
+    /// See ``SideRequests/makeVisitsToLatestWrites()``.
+    func makeVisitsToLatestWrites() -> Visits?
     /// See ``SideRequests/makeRecoveryVisits(isWide:)``.
     func makeRecoveryVisits(isWide: Bool) -> [Visits]
     /// Ends a user's attempt in flight, if there is one, as that of a client that was killed.

@@ -1,3 +1,4 @@
+import Measurement
 import ProtocolKit
 import Records
 
@@ -13,6 +14,8 @@ struct PowerLossLeadUp {
     /// How often a node is still to lose power.
     var losses: Int
     var answers = 0
+    /// The reads for which the users wait after a loss.
+    var reads: Visits?
 
     /// Nil without such a fault.
     init?(_ plan: PlannedTrial) {
@@ -27,6 +30,27 @@ struct PowerLossLeadUp {
 }
 
 extension LoadSession {
+    /// Makes the users wait from a loss of power under their load. They would write over what it has lost.
+    package func holdUsersUntilRead() {
+        loop.perform { [self] in
+            leadUp?.reads?.cancel()
+            leadUp?.reads = service.makeVisitsToLatestWrites()
+            if leadUp?.reads != nil { blackout = blackout ?? Blackout() }
+        }
+    }
+
+    /// Ends that wait once the latest writes have been read. Call it when the nodes have been restarted.
+    package func readLatestWrites() {
+        loop.perform { [self] in
+            guard let reads = leadUp?.reads else { return endBlackout() }
+            reads.run(at: MonotonicClock.now()) { [unowned self] _ in
+                guard leadUp?.reads === reads else { return }
+                leadUp?.reads = nil
+                endBlackout()
+            }
+        }
+    }
+
     /// Takes an operation that has a follow-up. Unless it is one itself, it is a grant, which needs a sync.
     @inline(never)
     func noteHoldBeforePowerLoss(by user: Int, at now: UInt64) {

@@ -1,17 +1,33 @@
 import Measurement
+import ProtocolKit
 
 /// Writes that follow each other as fast as they are answered, while all syncs pass. Each needs a sync of its own.
 ///
 /// Held syncs come far apart, so a store that skips one soon after another would sync each of those writes.
-struct WriteRow {
-    var left = 100
-    let end: UInt64
+package struct WriteRow: Sendable, Codable {
+    package static let brief = WriteRow(left: 100, nanoseconds: .milliseconds(250), isOfUsers: false)
+
+    fileprivate var left: Int
+    package let nanoseconds: UInt64
+    /// Whether the users make the writes. Stakes are too few for a long row.
+    fileprivate let isOfUsers: Bool
+    fileprivate var start: UInt64 = 0
+
+    /// One for a store that skips a sync only rarely. Under the load, the syncs of other writes hide that.
+    ///
+    /// - Parameter windowNanoseconds: how long the trial has run before its further losses of power.
+    package static func long(after windowNanoseconds: UInt64) -> WriteRow {
+        WriteRow(left: 20_000, nanoseconds: min(windowNanoseconds / 2, .seconds(10)), isOfUsers: true)
+    }
 }
 
 extension LoadSession {
-    package func writeInRow(for nanoseconds: UInt64) {
+    package func write(_ row: WriteRow) {
         loop.perform { [self] in
-            blackout?.row = WriteRow(end: MonotonicClock.now() + nanoseconds)
+            // A grant to a user shows in no row.
+            guard !row.isOfUsers || plan.family != .locks else { return }
+            blackout?.row = row
+            blackout?.row?.start = MonotonicClock.now()
             continueRow()
         }
     }
@@ -21,12 +37,12 @@ extension LoadSession {
         // The bookkeeping of the last write comes first.
         loop.alarms.set(at: MonotonicClock.now()) { [unowned self] now in
             guard let row = blackout?.row else { return }
-            guard row.left > 0, now < row.end, blackout?.progress?.isImpossible != true else {
+            guard row.left > 0, now < row.start + row.nanoseconds, blackout?.progress?.isImpossible != true else {
                 blackout?.row = nil
                 return
             }
             blackout?.row?.left -= 1
-            beginWrite(.alone)
+            if row.isOfUsers { letUsersWrite(.alone) } else { beginWrite(.alone) }
         }
     }
 

@@ -97,6 +97,8 @@ extension ServiceSession {
 
     func expectPowerLoss() { side?.leftovers.expectLoss() }
 
+    func makeVisitsToLatestWrites() -> Visits? { side?.makeVisitsToLatestWrites() }
+
     func makeRecoveryVisits(isWide: Bool) -> [Visits] { side?.makeRecoveryVisits(isWide: isWide) ?? [] }
 
     func sendScripted(_ place: Int, _ id: OperationID, at now: UInt64) {

@@ -222,6 +222,9 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
             if session.leadUp != nil, case .answered = ending {
                 session.noteAnswerBeforePowerLoss(
                     to: pending[user].kept?.operation, sent: session.load.users[user].sent, at: now)
+                if session.load.recorder.overtime != nil {
+                    side?.leftovers.note(answered: pending[user].kept?.operation)
+                }
             }
             if case .indeterminate = ending { side?.leftovers.note(unanswered: pending[user].kept?.operation) }
             session.noteEndInBlackout(of: user, ending)

@@ -6,11 +6,15 @@ import Records
 struct Leftovers {
     private static let mostWrites = 1_000
     private static let mostLocks = 128
+    private static let mostAnswered = 256
 
     private let options: WorkloadOptions
     private(set) var writes: [any RenewableOperation] = []
     /// The staked locks that may have been granted.
     private(set) var locks: [UInt16] = []
+
+    /// The users' writes that were answered last.
+    private(set) var answered: [any RenewableOperation] = []
 
     init(options: WorkloadOptions) { self.options = options }
 
@@ -18,6 +22,12 @@ struct Leftovers {
     mutating func note(unanswered operation: Any?) {
         guard writes.count < Self.mostWrites, let write = operation as? any RenewableOperation else { return }
         if write.renewal(serial: 0, users: 0, options: options) != nil { writes.append(write) }
+    }
+
+    mutating func note(answered operation: Any?) {
+        guard let write = operation as? any RenewableOperation, !write.readsBeforeRenewal.isEmpty else { return }
+        if answered.count == 2 * Self.mostAnswered { answered.removeFirst(Self.mostAnswered) }
+        answered.append(write)
     }
 
     /// Makes room for the writes of a loss that is about to come.
@@ -54,6 +64,14 @@ extension SideRequests {
             makeVisits(count: reads.count, of: type) { reads[$0] },
             makeVisits(count: writes.count, of: type) { [self] in renewal(of: writes[$0]) },
         ]
+    }
+
+    /// Reads the keys of the latest answered writes, the newest first. Nil if no write can hide the loss of another.
+    @inline(never) @_semantics("optimize.sil.specialize.generic.never")
+    func makeVisitsToLatestWrites() -> Visits? {
+        let reads = leftovers.answered.reversed().flatMap { $0.readsBeforeRenewal.compactMap { $0 as? Operation } }
+        guard let type = Operation.self as? any RenewableOperation.Type, !reads.isEmpty else { return nil }
+        return makeVisits(count: reads.count, of: type) { reads[$0] }
     }
 
     /// Each attempt is a new write.

@@ -35,7 +35,7 @@ extension ManagedCluster {
         var isAtOnce = false
         defer { if !isAtOnce { load.releaseUsers() } }
         let earlier = power.state.value.evidence
-        if earlier.losses == 0 { writes.earlier = load.writeInRow() }
+        if earlier.losses == 0 { writes.earlier = load.write(.brief, isCancelled: isCancelled) }
         let files = try takeImages(of: struck, power)
         var follower = WriteFollower(
             cluster: self, power: power, load: load, struck: struck, mapped: files.flatMap(\.mapped),
@@ -58,11 +58,13 @@ extension ManagedCluster {
         return (files, isAtOnce)
     }
 
-    /// Lets one write wait for its sync until its client gives up.
+    /// Lets one write wait for its sync until its client gives up. A long row of writes comes first.
     private func takeImagesAndStallWrite(of struck: [Int], _ power: PowerSupply, _ load: (any BlackoutLoad)?) throws
         -> [WritableFiles]
     {
         guard let load, load.holdUsers() != nil else { return try takeImages(of: struck, power) }
+        let row = WriteRow.long(after: power.gate.value.moments.windowNanoseconds ?? 0)
+        power.countUnsynced(load.write(row, isCancelled: isCancelled))
         let files = try takeImages(of: struck, power)
         _ = load.write(.leading)
         wait(min(power.timeoutNanoseconds, Self.longestStall)) { load.writeProgress?.awaitsFirstAnswer != true }

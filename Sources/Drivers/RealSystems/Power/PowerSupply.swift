@@ -146,13 +146,18 @@ final class PowerSupply: CallWatcher {
 
     func note(_ trail: WriteTrail, at members: [Int]) {
         let isBlocked = blocksWrite(among: members)
-        let unsynced = syncTimes.value.countUnsynced(trail.writes.earlier)
-        ledgers.indices.forEach(noteSynchronousFiles)
+        countUnsynced(trail.writes.earlier)
         state.update { state in
-            state.unsyncedWrites = max(state.unsyncedWrites, unsynced)
             state.evidence.add(trail)
             if isBlocked { state.hasBlockedWrite = true }
         }
+    }
+
+    /// - Parameter writes: when each was sent and answered.
+    func countUnsynced(_ writes: [Range<UInt64>]) {
+        let unsynced = syncTimes.value.countUnsynced(writes)
+        ledgers.indices.forEach(noteSynchronousFiles)
+        state.update { $0.unsyncedWrites = max($0.unsyncedWrites, unsynced) }
     }
 
     var watchedCalls: UInt32 { CSECCOMP_SYNCS | CSECCOMP_DURABILITY }

@@ -35,7 +35,7 @@ struct SyncMoments: Sendable {
     private static let tearsOfFile = 12
 
     /// How long the trial has run before its first further loss; nil until then.
-    private var windowNanoseconds: UInt64?
+    private(set) var windowNanoseconds: UInt64?
     /// Whether some member has lacked an answered write. Any other may then do so too.
     var hasLaggards = false
     /// The names of the files that `torn` has found overwritten in place.

@@ -248,6 +248,24 @@ struct PowerLossTests {
         #expect(run.result.status == (way == "sound" ? 0 : 4), "\(run.result.testDescription)")
     }
 
+    @Test("the load must not write over a write that a loss of power has taken", .enabled(if: Tier.isAll))
+    func hiddenLoss() async throws {
+        let run = try await OwnSystem.run(
+            OwnSystem.smallStore("rare_syncs.py", way: "first", nodes: 1),
+            "--keys uniform --key-count 64 --mix put=100 --warm-up 0s --duration 12s --timeout 20s "
+                + "--fault '1s power-off all for 10ms'")
+        #expect(run.result.status == 4, "\(run.result.testDescription)")
+    }
+
+    @Test("a sync that is seldom skipped is no pass", .enabled(if: Tier.isAll))
+    func seldomSkipped() async throws {
+        let run = try await OwnSystem.run(
+            OwnSystem.smallStore("rare_syncs.py", way: "seldom", nodes: 1),
+            "--warm-up 0s --duration 12s --timeout 20s --fault '100ms power-off all for 10ms'")
+        let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
+        #expect(verdict.isViolated || verdict.reason?.contains("sync") == true, "\(verdict)")
+    }
+
     @Test("a store gets hot and cold keys", arguments: ["linearizable", "session"])
     func coldKeys(promise: String) async throws {
         try await TemporaryFolder.with { folder in
