@@ -47,7 +47,7 @@ extension ClusterTrial {
                 guard QuietRepeat.hasTimeForBusyHolders(after: withBusyHolders, nanoseconds: elapsed) else { continue }
                 withBusyHolders += 1
             }
-            seen = run(quiet, of: system, after: seen, environment)
+            seen = run(quiet.fitted { system.outside?.objection(to: $0) }, of: system, after: seen, environment)
             if !interruption.isRequested { sickness = check?.lastingFailure() }
             guard Assessment.record(of: seen).verdict.isCorrect else { break }
         }

@@ -46,6 +46,18 @@ extension QuietRepeat {
         return [reading.aimed(at: .requests), loaded.aimed(at: .rareWork)]
     }
 
+    /// The same with `put` for `cas`, if the system accepts only that. Its `cas` may be unable to create the further keys.
+    func fitted(to objection: (PlannedTrial) -> String?) -> QuietRepeat {
+        let shares = plan.workload.mix.shares
+        guard shares.contains(where: { $0.kind == "cas" }), objection(plan) != nil else { return self }
+        let weights = Dictionary(
+            shares.map { ($0.kind == "cas" ? "put" : $0.kind, UInt64($0.weight)) }, uniquingKeysWith: +)
+        let text = weights.sorted(by: <).map { "\($0.key)=\($0.value)" }.joined(separator: ",")
+        var fitted = self
+        fitted.plan.workload.mix = (try? OperationMix(parsing: text)) ?? plan.workload.mix
+        return fitted
+    }
+
     private func aimed(at focus: CrashSeries.Focus) -> QuietRepeat {
         series(leastRounds: 1, aimedAt: focus) ?? repeating(plan.faults, leastRounds: 1, aimedAt: focus)
     }

@@ -1,6 +1,7 @@
 import ProtocolKit
 import Testing
 import Verification
+import Workload
 
 @testable import Harness
 @testable import LoadGeneration
@@ -132,6 +133,15 @@ struct CrashSeriesTests {
         #expect(repeats.map(\.plan.crashSeries?.focus) == (round.isEmpty ? [] : [.requests, .rareWork]))
         let second = repeats.first?.plan.faults.dropFirst(2).prefix(2) ?? []
         #expect(second.map(\.description).joined(separator: "; ") == round)
+    }
+
+    @Test("a series has put for a cas that can't create its keys", arguments: [400, 100])
+    func casWithoutCreate(operations: Int) throws {
+        var seen = try ObservedTrial.observations(faults: ObservedTrial.crash)
+        seen.measured.plan.workload.mix = try OperationMix(parsing: "get=50,put=30,cas=20")
+        let series = try #require(QuietRepeat.ofStore(after: seen, operations: UInt64(operations)).last)
+        let mix = series.fitted { $0.workload.keyCount > 1_000 ? "too many keys" : nil }.plan.workload.mix
+        #expect(mix.shares.map(\.kind) == (operations == 400 ? ["get", "put"] : ["get", "put", "cas"]))
     }
 
     @Test("replicas that may lag get keys that aren't written again", arguments: ["eventual", "linearizable"])

@@ -48,6 +48,15 @@ struct AimedCrashTests {
         #expect(run.result.status == (way == "renaming" ? 0 : 4), "\(run.result.testDescription)")
     }
 
+    @Test("a store whose cas can't create keys passes, although a series has further ones", .enabled(if: Tier.isAll))
+    func casWithoutCreate() async throws {
+        let run = try await OwnSystem.run(
+            store("renaming").replacing(
+                "put: {", with: "cas: {method: PUT, path: /cas/$KEY, body: $EXPECTED $VALUE, mismatch: 409}, put: {"),
+            "--warm-up 0s --duration 3s --fault '1s kill 0 for 100ms'")
+        #expect(run.records.first?.verdict.isCorrect == true, "\(run.result.testDescription)")
+    }
+
     @Test("without the filter, a pass says that no crash was aimed", .enabled(if: Tier.isAll))
     func unfiltered() async throws {
         let run = try await OwnSystem.run(store("renaming") + "watch-connections: false\n", Self.flags)

@@ -55,6 +55,13 @@ def write(key, value):
         (folder / "new").rename(folder / key)
 
 
+def swap(key, expected, value):
+    if read(key) != expected:
+        return 409
+    write(key, value)
+    return 200
+
+
 def lock(name, body):
     owner, lease = body.split()
     holder, expiry = (read(name) or "- 0").split()
@@ -122,6 +129,8 @@ class Handler(BaseHTTPRequestHandler):
                 self.answer(200, json.dumps(result))
             elif key.startswith("locks/"):
                 self.answer(lock(key.removeprefix("locks/"), body))
+            elif key.startswith("cas/"):
+                self.answer(swap(key.removeprefix("cas/"), *body.split()))
             elif way == "deferring":
                 self.answer(200)
                 write(key, body)
