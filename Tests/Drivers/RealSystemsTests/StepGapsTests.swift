@@ -48,8 +48,12 @@ struct StepGapsTests {
     func crashesInTakeover() {
         var gaps = StepGaps(tellsMembersApart: false)
         for step in [StepGaps.Step.answer, .file("/log"), .answer] { _ = gaps.gap(before: step, of: 1, in: 0) }
-        gaps.noteKill(of: 0)
         let steps: [StepGaps.Step] = [.file("/log"), .answer, .truncation("log"), .file("/log"), .answer]
+        // An earlier takeover has outlasted the restart.
+        gaps.noteKill(of: 0)
+        gaps.noteStart(of: 0)
+        for step in steps { _ = gaps.gap(before: step, of: 3, in: 2) }
+        gaps.noteKill(of: 0)
         let crashes = (steps + steps).enumerated().filter { _, step in
             gaps.gap(before: step, of: 2, in: 1).flatMap { gaps.takeCrash(in: $0, .ofTakeover) } != nil
         }

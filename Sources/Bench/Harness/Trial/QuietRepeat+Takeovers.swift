@@ -30,19 +30,23 @@ extension QuietRepeat {
         return cued(try faults.map(TimedFault.init(parsing:)))
     }
 
-    /// The killed nodes that were down together with another. Where faults name roles, any node may have one.
+    /// The nodes of which the user's faults allow any two to be down: the most that were so at once.
     private static func nodesDownTogether(in seen: Observations) -> [Int] {
-        var down: Set<NodeID> = []
-        var together: Set<NodeID> = []
-        for fault in seen.faults.compactMap(\.form) {
-            if fault.isPlainKill { down.formUnion(fault.nodes) }
-            if fault.isRestart { down.subtract(fault.nodes) }
-            if down.count > 1 { together.formUnion(down) }
-        }
         let trial = seen.measured.plan
-        let namesRoles = trial.faults.contains {
-            $0.form?.isPlainKill == true && !FaultResolver.roles(in: $0.text).isEmpty
+        var down: [NodeID: [String]] = [:]
+        var most = down
+        for (planned, fault) in zip(trial.faults, seen.faults) {
+            guard let form = fault.form, let node = form.nodes.first else { continue }
+            if form.isPlainKill { down[node] = FaultResolver.roles(in: planned.text) }
+            if form.isRestart { down[node] = nil }
+            if down.count > most.count { most = down }
         }
-        return namesRoles && !together.isEmpty ? Array(0..<trial.nodes) : together.map { Int($0.rawValue) }.sorted()
+        guard most.count > 1 else { return [] }
+        if most.values.allSatisfy(\.isEmpty) || most.count == trial.nodes {
+            return most.keys.map { Int($0.rawValue) }.sorted()
+        }
+        // Fresh nodes have other roles. Faults that spare the leader, or name some nodes, don't allow just any pair.
+        let allowsAny = most.values.contains([ClusterRoles.leader]) && !most.values.contains([])
+        return allowsAny ? Array(0..<trial.nodes) : []
     }
 }

@@ -89,7 +89,9 @@ struct QuietRepeat {
         if isPatient {
             return "note: a node may go on alone after the timeout, so \(faults) are repeated with a longer one"
         }
-        if isUnderLoad { return "note: one fault rarely meets a half-done write, so fresh nodes get more (1 to 2 min)" }
+        if isUnderLoad {
+            return "note: one fault rarely meets a half-done write, so fresh nodes get more (some minutes)"
+        }
         guard !plan.hasBusyHolders else {
             return "note: a request that is cut short may leave a lock without its lease, so \(faults) are repeated"
         }

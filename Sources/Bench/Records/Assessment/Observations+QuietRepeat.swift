@@ -26,6 +26,8 @@ extension Observations {
         let ofDrivers = other.servers?.verdicts ?? []
         guard !((other.history?.verdicts ?? []) + ofDrivers).contains(where: \.verdict.isViolated) else {
             history = other.history
+            // Its stale reads are no figures of the window.
+            history?.consistency = nil
             servers?.verdicts = ofDrivers
             leaders = []
             quietRepeat = QuietObservation(faults: faults, gap: nil)

@@ -33,7 +33,7 @@ final class CrashAim: CallWatcher {
     private static let recoveryNanoseconds = (closed: UInt64.seconds(10), open: UInt64.milliseconds(300))
 
     /// How long a takeover may take, and how long its work may go on when service is back.
-    private static let takeoverNanoseconds = (unserved: UInt64.seconds(15), served: UInt64.milliseconds(300))
+    private static let takeoverNanoseconds = (unserved: UInt64.seconds(15), served: UInt64.seconds(3))
 
     private let state: Guarded<State>
     private let series: CrashSeries

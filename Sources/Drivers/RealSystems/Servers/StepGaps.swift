@@ -109,6 +109,8 @@ struct StepGaps: Sendable {
     /// The gaps before changes on the disk that other members have had meanwhile, and those of service with none down.
     private var ofSurvivors: Set<Gap> = []
     private var ofWholeCluster: Set<Gap> = []
+    /// Those of them from before the first kill; nil until then. A takeover may go on after the restart.
+    private var usual: Set<Gap>?
 
     init(tellsMembersApart: Bool) { self.tellsMembersApart = tellsMembersApart }
 
@@ -118,6 +120,7 @@ struct StepGaps: Sendable {
     var areAllUp: Bool { down.isEmpty }
 
     mutating func noteKill(of member: Int) {
+        usual = usual ?? ofWholeCluster
         down.insert(member)
         struck.insert(member)
     }
@@ -189,7 +192,7 @@ struct StepGaps: Sendable {
 
     private mutating func takeCrashInTakeover(_ sighting: Sighting) -> CrashTarget? {
         let gap = sighting.isFirst ? sighting.named : sighting.gap
-        guard gap.mayLoseData, !ofWholeCluster.contains(sighting.named) else { return nil }
+        guard gap.mayLoseData, usual?.contains(sighting.named) == false else { return nil }
         return crashedInTakeover.insert(gap).inserted ? .newStep : nil
     }
 

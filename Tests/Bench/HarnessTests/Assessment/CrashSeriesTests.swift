@@ -56,6 +56,7 @@ struct CrashSeriesTests {
         arguments: [
             ("1s kill 0; 2s restart 0; 3s kill 1; 4s restart 1", nil),
             ("1s kill 0; 2s kill 2; 3s restart 0; 3s restart 2", [0, 2]),
+            ("1s kill 0; 1s kill 2; 2s restart 0; 2s restart 2; 3s kill 1; 3s kill 0", [0, 2]),
         ] as [(String, [Int]?)])
     func takeovers(planned: String, nodes: [Int]?) throws {
         let seen = try ObservedTrial.observations(faults: planned.split(separator: "; ").map(String.init))
@@ -63,6 +64,19 @@ struct CrashSeriesTests {
         #expect(plan?.crashSeries?.focus.nodesOfTakeovers == nodes)
         let kills = plan?.faults.prefix(8).map(\.text).filter { $0.hasPrefix("kill") }
         #expect(kills == nodes.map { _ in ["kill 2", "kill 0", "kill 0", "kill 2"] })
+    }
+
+    @Test(
+        "takeovers strike the leader only if the faults have",
+        arguments: [("leader", "follower", [0, 1, 2]), ("follower", "follower", nil), ("leader", "1", nil)]
+            as [(String, String, [Int]?)])
+    func rolesOfTakeovers(first: String, second: String, nodes: [Int]?) throws {
+        var seen = try ObservedTrial.observations(faults: ["1s kill 0", "1s kill 1", "2s restart 0", "2s restart 1"])
+        seen.measured.plan.nodes = 3
+        seen.measured.plan.faults[0].text = "kill \(first)"
+        seen.measured.plan.faults[1].text = "kill \(second)"
+        #expect(
+            QuietRepeat.ofTakeovers(after: seen, like: nil).first?.plan.crashSeries?.focus.nodesOfTakeovers == nodes)
     }
 
     @Test(
