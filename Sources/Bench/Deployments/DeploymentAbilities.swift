@@ -37,6 +37,8 @@ public struct DeploymentAbilities {
     package var term: (() -> UInt64?)?
     /// Whether a restarted member takes connections. Without it, a member does as soon as its restart is applied.
     package var takesConnections: ((_ member: Int) -> Bool)?
+    /// Waits until members pass the user's test of readiness; false if one doesn't in time.
+    package var awaitReadiness: ((_ members: [NodeID]) -> Bool)?
     /// The folder that has each member's data under its number.
     package var dataFolder: String?
     /// The files of each member; empty unless the trial has started them on this host.

@@ -20,6 +20,8 @@ struct FaultScheduleTests {
         var servesAt: UInt64 = 0
         var losesNodeAt = UInt64.max
         var isServing: Bool { time >= servesAt }
+        var getsReady = true
+        var leaderlessFrom = UInt64.max
         var hasLostNode: Bool { time >= losesNodeAt }
         var applied: [String] = []
         let timesRestarts = true
@@ -28,8 +30,15 @@ struct FaultScheduleTests {
         var time: UInt64 { now / 1_000_000 }
         var isOver: Bool { time >= 2_000 }
 
+        func awaitReadiness(of nodes: [NodeID]) -> Bool {
+            applied += nodes.map { "\(time) ready \($0)" }
+            return getsReady || nodes.isEmpty
+        }
+
         func state(of node: Int) -> NodeState? { nil }
-        func leader(among nodes: [Int]) -> NodeID? { time < electedAt ? nil : nodes.last.map { NodeID(UInt32($0)) } }
+        func leader(among nodes: [Int]) -> NodeID? {
+            time < electedAt || time >= leaderlessFrom ? nil : nodes.last.map { NodeID(UInt32($0)) }
+        }
         func hasDiedAtPoint(_ node: Int) -> Bool? { time >= diesAt }
         func refusal(ofOrder number: Int) -> String? { nil }
 
@@ -53,11 +62,12 @@ struct FaultScheduleTests {
     private let cluster = Cluster()
 
     @discardableResult
-    private func run(_ script: String) throws -> [FaultRecord] {
+    private func run(_ script: String, as series: CrashSeries? = nil) throws -> [FaultRecord] {
         var plan = PlannedTrial(
             variant: "any", subject: .cluster, family: .consensus, nodes: 3,
             workload: WorkloadOptions(mix: try OperationMix(parsing: "put")))
         plan.faults = try script.split(separator: "; ").map { try TimedFault(parsing: String($0)) }
+        plan.crashSeries = series
         let resolver = FaultResolver(ClusterRoles(fixed: [[], [], []], hasLeader: true), firstLeader: nil)
         var schedule = FaultSchedule(plan, nodes: 3, resolver: resolver, start: 0, polling: .sockets)
         while !cluster.isOver, !schedule.isComplete {
@@ -105,6 +115,23 @@ struct FaultScheduleTests {
         cluster.electedAt = 50
         try run("10ms kill leader; 20ms pause leader")
         #expect(cluster.applied == ["50 kill 2", "50 pause 1"])
+    }
+
+    @Test("a follower can be struck while a dead leader has no successor")
+    func followerWithoutLeader() throws {
+        cluster.leaderlessFrom = 15
+        try run("10ms kill leader; 20ms kill follower")
+        #expect(cluster.applied == ["10 kill 2", "1020 kill 0"])
+    }
+
+    @Test("a further round of crashes waits for the restarted nodes that it spares", arguments: [true, false])
+    func readiness(getsReady: Bool) throws {
+        cluster.getsReady = getsReady
+        try run(
+            "10ms kill 0; 20ms restart 0; 30ms kill 0; 40ms restart 0; 50ms kill 1; 60ms restart 1",
+            as: CrashSeries(faultsPerRound: 2, leastRounds: 3, focus: .requests))
+        let rest = getsReady ? ["50 kill 1", "60 restart 1"] : []
+        #expect(Array(cluster.applied.dropFirst(2)) == ["30 kill 0", "40 restart 0", "50 ready 0"] + rest)
     }
 
     @Test("a fault gives up after a second without a leader, and the next one follows")

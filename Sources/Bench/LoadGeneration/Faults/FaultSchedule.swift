@@ -63,7 +63,8 @@ package struct FaultSchedule {
         crashes = plan.crashSeries.map(CrashRounds.init)
         cues = CueWatch(window: start..<start + plan.windowNanoseconds)
         letters = NodeLetters(nodes: nodes)
-        electionNanoseconds = plan.pace.timeout(.seconds(1))
+        // Real systems have longer election timeouts than ours.
+        electionNanoseconds = plan.pace.timeout(.seconds(plan.workload.keyPrefix == nil ? 1 : 4))
     }
 
     package var pausedNodes: [NodeID] { active.pausedNodes }
@@ -128,13 +129,18 @@ package struct FaultSchedule {
                 holder = client
                 heldSince = time - min(time, start)
             }
-            let leader = leader(for: next, target)
+            guard awaitRestartedNodes(target) else {
+                left = []
+                break
+            }
+            var leader = leader(for: next, target)
             let text = killOfLeaderForTakeover(leader) ?? next.text(holder: holder)
             let letter = next.cue?.leaderLetter
             if leader == nil, active.resolver.needsLeader(text) || (letter != nil && cues.outcome?.isMissed != true) {
                 let deadline = electionDeadline ?? target.now + electionNanoseconds
                 electionDeadline = deadline
                 if target.now < deadline { return }
+                if letter == nil { leader = deadLeader(besideFollowersIn: text) }
             }
             electionDeadline = nil
             left.removeFirst()
@@ -158,6 +164,29 @@ package struct FaultSchedule {
         guard followsEvents, left.isEmpty, isDue(target) else { return }
         if active.resolver.roles.hasLeader { _ = cues.leader(among: active.running(in: target), target) }
         isComplete = true
+    }
+
+    /// While a dead leader has no successor, all other nodes count as followers. Nil if the fault names another role.
+    private func deadLeader(besideFollowersIn text: String) -> NodeID? {
+        guard let last = cues.leaders.last.map({ NodeID(UInt32($0.node)) }), active.dead.contains(last) else {
+            return nil
+        }
+        return FaultResolver.roles(in: text).allSatisfy { $0 == ClusterRoles.follower } ? last : nil
+    }
+
+    /// Before a further round of crashes, waits for the restarted nodes that it spares at first. They may hold no copy of
+    /// the data yet.
+    ///
+    /// - Returns: false if one doesn't get ready.
+    private func awaitRestartedNodes(_ target: any FaultTarget) -> Bool {
+        guard let crashes, records.count.isMultiple(of: crashes.faultsPerRound), !isAimed, electionDeadline == nil,
+            let first = left.first
+        else { return true }
+        let restarts = records.suffix(crashes.faultsPerRound).compactMap(\.form).filter(\.isRestart)
+        let kills = left.prefix { $0.strikesTogether(with: first) }.filter { FaultResolver.roles(in: $0.text).isEmpty }
+        let struck = crashes.nodesOfTakeovers == nil ? kills.compactMap(\.form?.killedNode) : []
+        let spared = Set(restarts.flatMap(\.nodes)).subtracting(struck).subtracting(active.dead)
+        return target.awaitReadiness(of: spared.sorted())
     }
 
     private mutating func aimCrash(_ text: String, leader: NodeID?, _ target: any FaultTarget) {

@@ -32,6 +32,8 @@ package protocol FaultTarget {
     func aimCrash(at nodes: [NodeID], inRecovery: Bool) -> CrashTarget
     /// The same for a node that takes over from the one just killed; nil if none comes to a step that needs a crash.
     func awaitTakeover() -> NodeID?
+    /// Waits until restarted nodes pass the user's test of readiness; false if one doesn't in time.
+    func awaitReadiness(of nodes: [NodeID]) -> Bool
     /// Applies a fault to nodes and clients.
     func apply(_ fault: Fault) throws
     /// Applies a `power-off`, which has a position in the plan. The other nodes lose power at the same moment, by the next faults.
@@ -59,6 +61,8 @@ extension FaultTarget {
     package func aimCrash(at nodes: [NodeID], inRecovery: Bool) -> CrashTarget { .none }
 
     package func awaitTakeover() -> NodeID? { nil }
+
+    package func awaitReadiness(of nodes: [NodeID]) -> Bool { true }
 
     package func cutPower(_ fault: Fault, number: Int, along others: [NodeID]) throws { try apply(fault) }
 

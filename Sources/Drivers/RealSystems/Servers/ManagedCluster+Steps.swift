@@ -31,6 +31,11 @@ extension ManagedCluster {
         try start(member)
     }
 
+    func awaitReadiness(of own: [Int]) -> Bool {
+        let patience = newPatience()
+        return own.allSatisfy { (try? insist(on: steps.ready, called: "ready", at: $0, patience)) != nil }
+    }
+
     private func setUp(_ member: Int, _ patience: Patience) throws {
         guard let command = steps.setup, members.with({ $0[member].isNew }) else { return }
         let (status, output) = try run(step: command, at: member, patience)

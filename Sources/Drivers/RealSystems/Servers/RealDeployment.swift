@@ -189,6 +189,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
             abilities.memberFiles = managed.files
             abilities.term = { [self] in term }
             abilities.takesConnections = managed.takesConnections
+            abilities.awaitReadiness = { managed.awaitReadiness(of: $0.map { Int($0.rawValue) }) }
             abilities.withholdSyncs = { try managed.withholdSyncs(of: $0.map { Int($0.rawValue) }, $1) }
             if let aim = managed.crashAim {
                 abilities.aimCrash = { nodes, inRecovery in
