@@ -9,7 +9,7 @@ package struct WriteRow: Sendable, Codable {
 
     fileprivate var left: Int
     package let nanoseconds: UInt64
-    /// Whether the users make the writes. Stakes are too few for a long row.
+    /// Whether the users make the writes. Staked writes are too few for a long row.
     fileprivate let isOfUsers: Bool
     fileprivate var start: UInt64 = 0
 
@@ -24,8 +24,6 @@ package struct WriteRow: Sendable, Codable {
 extension LoadSession {
     package func write(_ row: WriteRow) {
         loop.perform { [self] in
-            // A grant to a user shows in no row.
-            guard !row.isOfUsers || plan.family != .locks else { return }
             blackout?.row = row
             blackout?.row?.start = MonotonicClock.now()
             continueRow()
@@ -42,7 +40,8 @@ extension LoadSession {
                 return
             }
             blackout?.row?.left -= 1
-            if row.isOfUsers { letUsersWrite(.alone) } else { beginWrite(.alone) }
+            // A user's release would overlap the next grant. Staked locks never run out.
+            if row.isOfUsers, plan.family != .locks { letUsersWrite(.alone) } else { beginWrite(.alone) }
         }
     }
 
