@@ -109,6 +109,14 @@ struct RingSurveyTests {
         }
     }
 
+    @Test("a ring that is too slow for a crowd says so")
+    func slowCrowd() throws {
+        var survey = RingSurvey(nodes: 4, keys: 400, seed: 1)
+        survey.crowd.nanoseconds = 0
+        _ = try survey.run(.consistent, seed: 1) { Colliding(capacity: 99) }
+        #expect(survey.untested?.contains("time only for") == true)
+    }
+
     @Test(
         "a crowd shows points that nodes share, and a full ring is no violation",
         arguments: [

@@ -48,7 +48,7 @@ struct RingCrowd {
             try ring.add(members[members.count - 1])
             // A ring may do its work only at the next lookup.
             if members.count.nonzeroBitCount == 1 { _ = try owners(in: ring, of: 1) }
-        } while members.count < mostNodes && MonotonicClock.now() < end
+        } while members.count < 2 || (members.count < mostNodes && MonotonicClock.now() < end)
         return members
     }
 

@@ -129,6 +129,10 @@ struct RingSurvey {
             return
         }
         lookups += found.lookups
+        if found.nodes < crowd.mostNodes || 2 * found.keys < crowd.mostKeys {
+            untested =
+                "points that nodes share, because there was time only for \(found.nodes) nodes and \(found.keys) keys"
+        }
         let cause = "; two nodes may share a point"
         if found.reordered > 0 {
             let subject = "two processes that got \(found.nodes) nodes in another order"
