@@ -1,6 +1,9 @@
+import InputFiles
 import ProtocolKit
 import Records
 import Testing
+
+@testable import Harness
 
 @Suite("Faults as people write them")
 struct FaultPhraseTests {
@@ -60,9 +63,11 @@ struct FaultPhraseTests {
             ("2 kill 1", "'2s kill 1'"), ("20ms: kill 1", "'20ms kill 1'"),
             ("1s partition clients|servers", "'partition c0,c1|rest'"), ("1s kill majority", "'0,1'"),
             ("1s partition clients|rest", "'partition c0,c1|rest'"),
-            ("1s delay leader 9ms", "'delay 0>1 9ms'"), ("1s kill 0-1", "'0,1'"),
+            ("1s delay 1 9ms", "'delay 0>1 9ms'"), ("1s kill 0-1", "'0,1'"),
             ("1s power-off", "'power-off all for 1s'"), ("1s stop leader", "'pause' to freeze it"),
-            ("1s delay leader>rest 9ms", "'delay 0>1 9ms'"), ("1s slow disk followers x2", "'slow disk 1,2 x2'"),
+            ("1s partition 0|1|2", "two sides, as in 'partition 0|rest'"), ("1s kill random", "draws faults"),
+            ("1s delay leader>rest 9ms", "'delay leader>follower 9ms'"),
+            ("1s slow disk followers x2", "'slow disk 1,2 x2'"),
         ])
     func nearMiss(script: String, advice: String) {
         let error = #expect(throws: FaultTextError.self) { try written(script) }
@@ -76,6 +81,23 @@ struct FaultPhraseTests {
             "1s partition 0|1", "1s partition 0,1|1,2",
         ])
     func refused(script: String) { #expect(throws: FaultTextError.self) { try written(script) } }
+
+    @Test(
+        "cuts and delays that end together share a heal, and none ends another early",
+        arguments: [
+            ("1s delay 0>1 5ms for 2s; 2s delay 1>2 5ms for 1s", 1),
+            ("1s partition 0|rest for 1s; 2s partition 1|rest for 1s", 2), ("1s delay 0>1 5ms for 3s; 2s heal", 1),
+            ("1s delay 0>1 5ms for 3s; 2s partition 0|rest for 1s", nil),
+            ("1s partition 0|rest; 2s delay 0>1 5ms for 1s", nil),
+            ("served+1s partition 0|rest; +1s delay 0>1 5ms for 1s", nil),
+        ] as [(String, Int?)])
+    func heals(script: String, count: Int?) throws {
+        let given = try TimedFault.texts(in: script).map {
+            try TimedFault(parsing: $0).occurrences(within: .seconds(8)).map { Placed($0, at: .commandLine("--fault")) }
+        }
+        let joined = try? MatrixExpansion.joinHeals(of: given)
+        #expect(joined?.count { $0.value.form == .heal } == count)
+    }
 
     @Test("a system's own role may have any name", arguments: ["majority", "minority", "clients"])
     func ownRole(name: String) throws {

@@ -10,7 +10,11 @@ extension MatrixExpansion {
 
     /// The matrix's faults in the order of their times, with each repetition, ending and node written out.
     func occurrences(in trial: PlannedTrial) throws(ScenarioError) -> [Placed<TimedFault>] {
-        var timed = try Self.expand(matrix.faults) { try $0.occurrences(within: trial.windowNanoseconds) }
+        var given: [[Placed<TimedFault>]] = []
+        for fault in matrix.faults {
+            given.append(try Self.expand([fault]) { try $0.occurrences(within: trial.windowNanoseconds) })
+        }
+        var timed = try Self.joinHeals(of: given)
         try placeCues(of: &timed, in: trial)
         var expansion = FaultExpansion(nodes: trial.nodes, isSimulated: trial.runsInSimulator)
         return try Self.expand(timed.sorted { $0.value.afterNanoseconds < $1.value.afterNanoseconds }) {

@@ -67,6 +67,10 @@ struct FaultPhrase {
         if let sides, Set([sides.first, sides.second]) == ["clients", "servers"] {
             return "name the clients by their numbers, as in 'partition c0,c1|rest'"
         }
+        if verb == "partition", words.last?.count(where: { $0 == "|" }) ?? 0 > 1 {
+            return "a partition has two sides, as in 'partition 0|rest'"
+        }
+        if targets.contains("random") { return "name a node, as in '\(verb) 0'; 'coordbench torture' draws faults" }
         let hasRange = targets.contains { $0.first?.isNumber == true && $0.contains("-") }
         return hasRange ? "name each node, as in '0,1'" : nil
     }
@@ -79,7 +83,8 @@ struct FaultPhrase {
         guard ["delay", "clog"].contains(verb), words.count == 3 else { return nil }
         let ends = words[1].split(separator: ">").map(String.init)
         let isGroup = words[1].contains(",") || ends.contains(where: [Self.all, Self.rest, Self.followers].contains)
-        return isGroup || ends.count == 1 ? "write one fault for each link, as in '\(verb) 0>1 \(words[2])'" : nil
+        let link = ends.first == ClusterRoles.leader ? "leader>follower" : "0>1"
+        return isGroup || ends.count == 1 ? "write one fault for each link, as in '\(verb) \(link) \(words[2])'" : nil
     }
 
     /// A system's own roles and crash points keep their spelling.
