@@ -10,6 +10,8 @@ package protocol ConfiguredSystem: Sendable {
     var startNote: String? { get }
     /// The writes that a loss of power should test besides those of the default mix; nil for none.
     var extraWrites: [ExtraWrite]? { get }
+    /// Whether each node has a host of its own.
+    var hasHosts: Bool { get }
     /// The time that the user allows for a node's start; nil if the user can't say.
     var startNanoseconds: UInt64? { get }
 
@@ -22,6 +24,7 @@ package protocol ConfiguredSystem: Sendable {
 
 extension ConfiguredSystem {
     package var extraWrites: [ExtraWrite]? { nil }
+    package var hasHosts: Bool { false }
     package var startNanoseconds: UInt64? { nil }
 }
 

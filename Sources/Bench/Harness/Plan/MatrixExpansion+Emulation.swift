@@ -124,6 +124,15 @@ extension MatrixExpansion {
         return fits ? nil : end + usual
     }
 
+    /// Hosts drop packets in silence, so a request that a fault has met may wait for its whole timeout.
+    func windowOnHosts(of trial: PlannedTrial) -> UInt64 {
+        let faults = matrix.faults.map(\.value)
+        guard faults.allSatisfy({ $0.cue == nil && $0.origin == nil }),
+            let end = faults.map(\.end).max(), end <= .seconds(3_600)
+        else { return trial.windowNanoseconds }
+        return max(trial.windowNanoseconds, end + TrialDefaults.timeoutNanoseconds + .seconds(2))
+    }
+
     /// A lock whose release is lost stays held for its lease. Nil unless a user's lock needs a longer window for that.
     func windowForLeases(of trial: PlannedTrial) -> UInt64? {
         let faults = matrix.faults.map(\.value)

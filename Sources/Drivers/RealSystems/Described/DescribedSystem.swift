@@ -93,6 +93,7 @@ struct DescribedSystem<ProvidedService: DescribedService>: ConfiguredSystem, Slo
     var startNanoseconds: UInt64? { setup.file.startNanoseconds }
     var usualMembers: Int { setup.file.nodes }
     var countsElections: Bool { setup.countsElections }
+    var hasHosts: Bool { setup.file.portsOnHosts != nil }
 
     var extraWrites: [ExtraWrite]? {
         if let lender = setup.lender {
