@@ -48,6 +48,7 @@ final class ClusterTrial {
     var untested: String?
     /// The same for the kills of a ``CrashSeries``.
     var untestedSteps: String?
+    private var untestedLeader: String?
     /// Why the further adapters of a lock's holders haven't started; nil if they have.
     var failureOfHolders: String?
     private var isStopped = false
@@ -95,6 +96,8 @@ final class ClusterTrial {
         }
         if let warning = roles.warning(about: plan, firstLeader: deployment.firstLeader) {
             seen.notes.append(warning)
+            // A file's nodes may well elect one.
+            if plan.isFromFile { untestedLeader = "a fault of the leader, because the file has no 'leader' key" }
         }
         watch = TrialWatch(deployment)
         keeper = environment.evidence.map { [deployment] in EvidenceKeeper(of: deployment, in: planned, on: $0) }
@@ -279,6 +282,7 @@ extension ClusterTrial {
         if !seen.isInterrupted { seen.notes += status.unmetSettings(of: load.plan) }
         judge()
         if let untested = status.warningOfUntested ?? untested { seen.note(untested: untested) }
+        if let untestedLeader { seen.note(untested: untestedLeader) }
         observeServers(reports)
         seen.hasNodeData = deployment.abilities.memberFiles.contains { !AtomicFile.names(in: $0.data).isEmpty }
         if !plan.isQuietRepeat { seen.evidence = keepEvidence(of: seen) }

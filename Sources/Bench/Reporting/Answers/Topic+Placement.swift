@@ -15,7 +15,7 @@ extension Topic {
                 .ranking(widest), .ranking(widest, among: .all(even, movesLeast, removesAnyNode)),
                 .ranking(widest, among: .all(takesWeights, movesLeast, removesAnyNode)),
             ] + figures + rest
-        }, figures: [.fullestByChance, .keysToMove, .lookupMemory], ownFigures: [.keysMoved, .fullest],
+        }, figures: [.fullestByChance, .lookupMemory], ownFigures: [.keysMoved, .keysToMove, .fullest],
         overview: { contests in
             guard let widest = contests.first, widest.hasSeveralSystems else { return [] }
             return [.section("What each algorithm can do", [.table(capabilities(of: widest))])]

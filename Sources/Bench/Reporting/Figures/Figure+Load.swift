@@ -97,7 +97,7 @@ extension Figure {
         "keys moved", "the share of keys that moved when a node joined", priority: 2, metric: "keys_moved_fraction",
         format: HumanUnits.percent
     ).with { $0.shortNoun = "the share of moved keys" }
-    static let keysToMove = Figure("must move", "the share that has to move", priority: 4, format: HumanUnits.percent) {
+    static let keysToMove = Figure("fair share", "the new node's fair share", priority: 4, format: HumanUnits.percent) {
         $0.record.extra("keys_moved_fraction_minimum")
     }
     static let lookupMemory = Figure(

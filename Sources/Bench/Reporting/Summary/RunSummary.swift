@@ -58,7 +58,7 @@ struct RunSummary {
         }
         if case let notes = records.notesOnUntested, !notes.isEmpty {
             let held = records.count == 1 ? "Correct: \(rows[0].properties)." : "No trial broke a promise."
-            return Sentence(text: ([held] + notes).joined(separator: " "), tone: .doubt)
+            return Sentence(text: ([held + overlaps] + notes).joined(separator: " "), tone: .doubt)
         }
         if case let contended = records.count(where: \.verdict.isCorrect), contended < records.count {
             return Sentence(text: "Every contended trial kept its promises. A lone client tests nothing.", tone: .good)
@@ -74,8 +74,16 @@ struct RunSummary {
         let count = row.records[0].verdicts.count
         return Sentence(
             text:
-                "\(row.verdictCell.text.capitalisedSentence): \(count > 5 ? "\(count) properties held" : row.properties).",
-            tone: .good)
+                "\(row.verdictCell.text.capitalisedSentence): \(count > 5 ? "\(count) properties held" : row.properties)."
+                + overlaps, tone: .good)
+    }
+
+    /// Without it, "mutual-exclusion" would seem to rule out what a lease allows.
+    private var overlaps: String {
+        guard let row = single?.row, row.records.contains(where: { $0.extra("lock_overlaps") ?? 0 >= 1 }) else {
+            return ""
+        }
+        return " But a lock had two holders after a lease or a connection had ended."
     }
 
     /// The table that stands for all boards and stories, if the run puts locks through failures.

@@ -184,10 +184,14 @@ struct SingleRun {
         if clauses.isEmpty, let noOutage {
             return "After \(story), \(noOutage.prefix(1).lowercased())\(noOutage.dropFirst())"
         }
-        let effects =
-            clauses.isEmpty ? "\(story.capitalisedSentence)." : "After \(story), \(clauses.joined(separator: "; "))."
-        let hold = !clauses.isEmpty && noOutage == nil ? holdOfSyncs : ""
-        return effects + hold + (noOutage.map { " \($0)" } ?? "")
+        guard !clauses.isEmpty else { return "\(story.capitalisedSentence)." }
+        let effects = clauses.joined(separator: "; ")
+        if let noOutage { return "After \(story), \(effects). \(noOutage)" }
+        guard let own = SyncHold(in: record, partialOutage: partialOutage)?.outageOfLoss else {
+            return "After \(story), \(effects)." + holdOfSyncs
+        }
+        return "After \(story), full service returned in \(HumanUnits.duration(Double(own))). "
+            + "\(effects.capitalisedSentence)." + holdOfSyncs
     }
 
     /// Says how much of the longest outage is coordbench's own doing.
@@ -198,9 +202,8 @@ struct SingleRun {
         let time = HumanUnits.duration(Double(hold.nanoseconds))
         let isWhole = hold.nanoseconds >= hold.outage.nanoseconds && hold.outageOfLoss != nil
         let part = isWhole ? "All of \(outage)" : "Of \(outage), \(time)"
-        let own = hold.outageOfLoss.map { " Full service returned \(HumanUnits.duration(Double($0))) after the loss." }
         let tail = hidesStall ? "" : " The percentiles include that hold."
-        return " \(part) came before the loss, while coordbench held syncs back." + tail + (own ?? "")
+        return " \(part) came before the loss, while coordbench held syncs back." + tail
     }
 
     var timeline: [Block] {

@@ -54,7 +54,7 @@ struct ViolationStory {
         // See `ClientNaming`.
         let users = clients.map { plan.furtherUser(owner: $0 + plan.clients * plan.inFlight) }.filter { $0 >= 0 }
         guard plan.family == .locks, !users.isEmpty else { return nil }
-        let further = "Clients from c\(plan.clients) on are coordbench's own testers."
+        let further = "Clients from c\(plan.clients) on are coordbench's own testers, which also use further locks."
         if users.contains(where: PlannedTrial.usersAfterPause.contains) {
             return "After the load, coordbench paused an earlier holder of this lock until its lease had ended. "
                 + "Does the library take two steps to acquire, renew or release, or ever ignore the owner? \(further) "

@@ -20,6 +20,12 @@ struct SummaryTests {
         TrialRecord.made(name, rate: rate).inTurns(factors)
     }
 
+    @Test("a lock's verdict names the two holders that its promise allows", arguments: [0.0, 45])
+    func overlaps(count: Double) {
+        let record = TrialRecord.made("lock", family: .locks, mix: "acquire", extras: ["lock_overlaps": count])
+        #expect([record].glance.contains("two holders after a lease") == (count > 0))
+    }
+
     @Test("outages aren't ranked if much of one is coordbench's own hold", arguments: [UInt64(1), 400])
     func hold(milliseconds: UInt64) throws {
         let records = try [("always", 500), ("everysec", 100)].map { (name: String, outage: UInt64) in
