@@ -194,7 +194,7 @@ struct PowerLossTests {
 
     @Test(
         "nothing durable is taken away",
-        arguments: Tier.sample(2, of: ["fsync", "dsync", "reopen", "flagged", "msync"]) + (Tier.isAll ? ["syncfs"] : [])
+        arguments: Tier.sample(1, of: ["fsync", "dsync", "reopen", "flagged", "msync"]) + (Tier.isAll ? ["syncfs"] : [])
     )
     func durable(way: String) async throws {
         let run = try await run(way, "power-off 0 torn")

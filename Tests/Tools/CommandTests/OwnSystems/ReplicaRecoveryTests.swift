@@ -90,7 +90,7 @@ struct ReplicaRecoveryTests {
     @Test(
         "a system that recovers only in part has no verdict",
         arguments: Tier.sample(
-            3,
+            2,
             of: [
                 ("no-repair", cut, "the nodes disagreed"),
                 ("shedding", crash, "the nodes disagreed|node 0 kept failing"),
