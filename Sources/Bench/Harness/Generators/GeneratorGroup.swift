@@ -110,8 +110,9 @@ package final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind 
             _ = StoppableWork.result(interruption) { [history] in history?.settle(budgetNanoseconds: budget) }
         case .discardHistory: discardHistory()
         case .finish(let first, let insists):
-            // A loss of power needs many keys and accounts.
-            let limit = UInt64.seconds(plan.followsEvents && !plan.losesPower ? 90 : 600)
+            // A loss of power and a repeat need many keys and accounts.
+            let isHurried = plan.followsEvents && !plan.losesPower && !plan.isQuietRepeat
+            let limit = UInt64.seconds(isHurried ? 90 : 600)
             for session in sessions(first: first) { session.finish(insisting: insists, within: limit) }
         case .figures: return LoadReply(report: report())
         case .judge(let budget):
