@@ -21,6 +21,7 @@ struct FaultScheduleTests {
         var losesNodeAt = UInt64.max
         var isServing: Bool { time >= servesAt }
         var getsReady = true
+        var successor: NodeID?
         var leaderlessFrom = UInt64.max
         var hasLostNode: Bool { time >= losesNodeAt }
         var applied: [String] = []
@@ -29,6 +30,8 @@ struct FaultScheduleTests {
 
         var time: UInt64 { now / 1_000_000 }
         var isOver: Bool { time >= 2_000 }
+
+        func awaitTakeover() -> NodeID? { successor }
 
         func awaitReadiness(of nodes: [NodeID]) -> Bool {
             applied += nodes.map { "\(time) ready \($0)" }
@@ -132,6 +135,18 @@ struct FaultScheduleTests {
             as: CrashSeries(faultsPerRound: 2, leastRounds: 3, focus: .requests))
         let rest = getsReady ? ["50 kill 1", "60 restart 1"] : []
         #expect(Array(cluster.applied.dropFirst(2)) == ["30 kill 0", "40 restart 0", "50 ready 0"] + rest)
+    }
+
+    @Test(
+        "the second kill of a round goes to the node that takes over, or spares all others", arguments: [true, false])
+    func takeover(isHeld: Bool) throws {
+        cluster.successor = isHeld ? NodeID(1) : nil
+        let round = ["served kill 0", "+1ms kill 2", "+5ms restart 0", "+0s restart 2"]
+        try run(
+            round.joined(separator: "; "),
+            as: CrashSeries(faultsPerRound: 4, leastRounds: 1, focus: .takeovers(among: [0, 1, 2])))
+        let faults = cluster.applied.map { $0.drop { $0 != " " }.dropFirst() }.joined(separator: "; ")
+        #expect(faults == (isHeld ? "kill 2; kill 1; restart 2; restart 1" : "kill 2; restart 2; kill 2; restart 2"))
     }
 
     @Test("a fault gives up after a second without a leader, and the next one follows")

@@ -206,18 +206,18 @@ package struct FaultSchedule {
         return records.count.isMultiple(of: crashes.faultsPerRound) ? "\(Fault.kill(leader))" : nil
     }
 
-    /// After the first kill of a round of takeovers, gives the second one to the node that takes over.
+    /// After the first kill of a round of takeovers, gives the second one to the node that takes over, if any does.
     private mutating func aimAtTakeover(_ target: any FaultTarget) {
-        guard let nodes = crashes?.nodesOfTakeovers, active.dead.count == 1, let dead = active.dead.first,
-            let kill = left.first?.form, kill.isPlainKill, left.count >= 3
+        guard crashes?.nodesOfTakeovers != nil, active.dead.count == 1, let dead = active.dead.first,
+            left.first?.form?.isPlainKill == true, left.count >= 3
         else { return }
         let held = target.awaitTakeover()
         crashes?.note(held == nil ? .none : .newStep)
-        let others = kill.nodes + nodes.map { NodeID(UInt32($0)) }
-        guard let second = held ?? others.first(where: { $0 != dead }) else { return }
-        for (place, fault) in zip(left.indices, [Fault.kill(second), .restart(dead), .restart(second)]) {
-            left[place].text = "\(fault)"
-        }
+        // The kill of any other node could move the lead, so that no later round would strike it first.
+        let rest: [Fault] =
+            held.map { [.kill($0), .restart(dead), .restart($0)] } ?? [.restart(dead), .kill(dead), .restart(dead)]
+        for (place, fault) in zip(left.indices, rest) { left[place].text = "\(fault)" }
+        if held == nil { left[left.startIndex + 1].cue = FaultCue(.up) }
         isAimed = true
     }
 

@@ -148,7 +148,7 @@ final class CrashAim: CallWatcher {
 
     /// Says why no crash can be aimed at some steps; nil if no such step was seen.
     var stepsOutOfReach: String? {
-        let takeover = "other nodes take further steps while one is down; to test those, let a fault kill two nodes"
+        let takeover = "other nodes take further steps while one is down; to test those, kill two nodes at once"
         let lacksTakeover = !series.areTakeoversTested && state.value.gaps.hasUntestedTakeover
         return unseenWrites.value ?? (lacksTakeover ? takeover : nil)
     }
@@ -161,6 +161,8 @@ final class CrashAim: CallWatcher {
     }
 
     func noteStart(of member: Int) {
+        // No kill follows a hold that comes now.
+        if series.focus.nodesOfTakeovers != nil { arm([], .ofTakeover) }
         state.update { $0.gaps.noteStart(of: member) }
     }
 

@@ -52,10 +52,10 @@ struct CrashSeriesTests {
     }
 
     @Test(
-        "only nodes that the faults have down together get crashes in takeovers",
+        "only nodes that the faults kill together get crashes in takeovers",
         arguments: [
             ("1s kill 0; 2s restart 0; 3s kill 1; 4s restart 1", nil),
-            ("1s kill 0; 2s kill 2; 3s restart 0; 3s restart 2", [0, 2]),
+            ("1s kill 0; 2s kill 2; 3s restart 0; 3s restart 2", nil),
             ("1s kill 0; 1s kill 2; 2s restart 0; 2s restart 2; 3s kill 1; 3s kill 0", [0, 2]),
         ] as [(String, [Int]?)])
     func takeovers(planned: String, nodes: [Int]?) throws {

@@ -40,7 +40,7 @@ struct AimedCrashTests {
     }
 
     @Test(
-        "a takeover gets crashes if the faults have two nodes down", .enabled(if: Tier.isAll),
+        "a takeover gets crashes if a fault kills two nodes", .enabled(if: Tier.isAll),
         arguments: ["truncating", "renaming"])
     func takeover(way: String) async throws {
         let run = try await OwnSystem.run(
