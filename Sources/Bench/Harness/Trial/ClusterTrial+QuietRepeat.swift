@@ -47,7 +47,8 @@ extension ClusterTrial {
                 guard QuietRepeat.hasTimeForBusyHolders(after: withBusyHolders, nanoseconds: elapsed) else { continue }
                 withBusyHolders += 1
             }
-            seen = run(quiet.fitted { system.outside?.objection(to: $0) }, of: system, after: seen, environment)
+            let fitted = quiet.fitted(to: { system.outside?.objection(to: $0) }, after: first.measured.plan)
+            seen = run(fitted, of: system, after: seen, environment)
             if !interruption.isRequested { sickness = check?.lastingFailure() }
             guard Assessment.record(of: seen).verdict.isCorrect else { break }
         }

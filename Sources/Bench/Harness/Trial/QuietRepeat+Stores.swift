@@ -46,15 +46,12 @@ extension QuietRepeat {
         return [reading.aimed(at: .requests), loaded.aimed(at: .rareWork)]
     }
 
-    /// The same with `put` for `cas`, if the system accepts only that. Its `cas` may be unable to create the further keys.
-    func fitted(to objection: (PlannedTrial) -> String?) -> QuietRepeat {
-        let shares = plan.workload.mix.shares
-        guard shares.contains(where: { $0.kind == "cas" }), objection(plan) != nil else { return self }
-        let weights = Dictionary(
-            shares.map { ($0.kind == "cas" ? "put" : $0.kind, UInt64($0.weight)) }, uniquingKeysWith: +)
-        let text = weights.sorted(by: <).map { "\($0.key)=\($0.value)" }.joined(separator: ",")
+    /// The same with the trial's own keys, if the system refuses more. Its writes may be unable to create them.
+    func fitted(to objection: (PlannedTrial) -> String?, after trial: PlannedTrial) -> QuietRepeat {
+        guard plan.family == .consensus, objection(plan) != nil else { return self }
         var fitted = self
-        fitted.plan.workload.mix = (try? OperationMix(parsing: text)) ?? plan.workload.mix
+        fitted.plan.workload.keyCount = trial.workload.keyCount
+        fitted.plan.workload.keys = trial.workload.keys
         return fitted
     }
 

@@ -149,13 +149,13 @@ struct CrashSeriesTests {
         #expect(second.map(\.description).joined(separator: "; ") == round)
     }
 
-    @Test("a series has put for a cas that can't create its keys", arguments: [400, 100])
-    func casWithoutCreate(operations: Int) throws {
-        var seen = try ObservedTrial.observations(faults: ObservedTrial.crash)
-        seen.measured.plan.workload.mix = try OperationMix(parsing: "get=50,put=30,cas=20")
-        let series = try #require(QuietRepeat.ofStore(after: seen, operations: UInt64(operations)).last)
-        let mix = series.fitted { $0.workload.keyCount > 1_000 ? "too many keys" : nil }.plan.workload.mix
-        #expect(mix.shares.map(\.kind) == (operations == 400 ? ["get", "put"] : ["get", "put", "cas"]))
+    @Test("a series keeps the trial's keys if the system refuses more", arguments: [true, false])
+    func refusedKeys(isRefused: Bool) throws {
+        let seen = try ObservedTrial.observations(faults: ObservedTrial.crash)
+        let series = try #require(QuietRepeat.ofStore(after: seen, operations: 400).last)
+        let fitted = series.fitted(to: { _ in isRefused ? "too many keys" : nil }, after: seen.measured.plan)
+        let expected: Int = isRefused ? seen.measured.plan.workload.keyCount : 2_000
+        #expect(fitted.plan.workload.keyCount == expected)
     }
 
     @Test("replicas that may lag get keys that aren't written again", arguments: ["eventual", "linearizable"])
