@@ -32,7 +32,7 @@ struct InitCommand: ParsableCommand {
             Documentation/reference/system-file.md describes the file.
             """)
 
-    @Argument(help: "How a client talks to the system: http, adapter or maelstrom.")
+    @Argument(help: "How a client talks to the system.")
     var kind: Kind
 
     @Argument(help: "The folder for the files.", completion: .directory)

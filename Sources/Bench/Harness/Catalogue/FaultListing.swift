@@ -44,7 +44,8 @@ package struct FaultListing: Codable, Sendable {
               A, B                 any nodes; 'where A leads' gives A to the leader
 
             When it strikes:
-              1s kill 0 for 2s        after 1s, and ends 2s later
+              1s kill 0 for 2s        after 1s, and ends 2s later; cuts and delays that overlap
+                                      must end together
               every 5s kill 0 for 1s  again and again
               +1s heal                1s after the fault before it
               served+50ms kill 0      50ms after a write is answered; 'elected' waits for a new
