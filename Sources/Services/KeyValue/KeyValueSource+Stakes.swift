@@ -113,12 +113,22 @@ extension KeyValueSource: RewritingSource {
 // Without stakes, the load's own writes precede a loss of power. A delete may change nothing, and then needs no sync.
 extension KeyValueCommand: MixedOperation {
     package var writes: Bool { KeyValueService.alwaysWrites(KeyValueService.kind(of: self)) }
+
+    package func hasWritten(_ result: any Sendable) -> Bool {
+        writes || KeyValueService.hasSwapped(KeyValueService.kind(of: self), result)
+    }
 }
 
 extension LeanCommand: MixedOperation {
     package var writes: Bool { KeyValueService.alwaysWrites(kind) }
+
+    package func hasWritten(_ result: any Sendable) -> Bool { writes || KeyValueService.hasSwapped(kind, result) }
 }
 
 extension KeyValueService {
     fileprivate static func alwaysWrites(_ kind: Int) -> Bool { ["put", "increment", "append"].contains(kinds[kind]) }
+
+    fileprivate static func hasSwapped(_ kind: Int, _ result: any Sendable) -> Bool {
+        kinds[kind] == "cas" && result as? KeyValueResponse == .integer(1)
+    }
 }

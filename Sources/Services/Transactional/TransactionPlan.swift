@@ -91,7 +91,7 @@ extension StoredValue {
 extension TransactionPlan: MixedOperation {
     package var writes: Bool { steps.contains { $0.action != .read } }
     /// A transfer without funds commits after its reads.
-    package var alwaysWrites: Bool { writes && kind != .bank }
+    package func hasWritten(_ result: any Sendable) -> Bool { writes && kind != .bank }
 }
 
 extension TransactionPlan: WitnessedOperation {

@@ -60,13 +60,12 @@ extension LoadSession {
     }
 
     @inline(never)
-    func noteAnswerBeforePowerLoss(to operation: @autoclosure () -> Any?, sent: UInt64, at now: UInt64) {
-        if blackout?.row != nil, (operation() as? any MixedOperation)?.alwaysWrites == true {
-            noteWriteInRow(sent: sent)
-        }
+    func noteAnswerBeforePowerLoss(_ result: any Sendable, to operation: Any?, sent: UInt64, at now: UInt64) {
+        let hasWritten = (operation as? any MixedOperation)?.hasWritten(result) == true
+        if hasWritten { noteWriteInRow(sent: sent) }
         guard blackout == nil, phase <= .window else { return }
         // The further losses of power judge the writes that follow the planned ones.
-        if sent < now, (operation() as? any MixedOperation)?.alwaysWrites == true { leadUp?.note(write: sent..<now) }
+        if sent < now, hasWritten { leadUp?.note(write: sent..<now) }
         guard let answers = leadUp?.answers, leadUp?.losses != 0 else { return }
         leadUp?.answers += 1
         guard answers % PowerLossLeadUp.answersPerStake == 0 else { return }

@@ -219,9 +219,9 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         work[place].note = nil
         let ending = ProvidedService.ending(of: completion)
         if keepsOperations {
-            if session.leadUp != nil, case .answered = ending {
+            if session.leadUp != nil, case .answered = ending, case .answered(let result) = completion {
                 session.noteAnswerBeforePowerLoss(
-                    to: pending[user].kept?.operation, sent: session.load.users[user].sent, at: now)
+                    result, to: pending[user].kept?.operation, sent: session.load.users[user].sent, at: now)
                 if session.load.recorder.overtime != nil {
                     side?.leftovers.note(answered: pending[user].kept?.operation)
                 }

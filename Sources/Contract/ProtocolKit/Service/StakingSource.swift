@@ -108,12 +108,12 @@ package protocol RewritingSource: OperationSource {
 /// An operation whose kind doesn't say whether it writes.
 package protocol MixedOperation {
     var writes: Bool { get }
-    /// False if it may succeed without a change.
-    var alwaysWrites: Bool { get }
+    /// Whether it has certainly changed something, if it wasn't declined.
+    func hasWritten(_ result: any Sendable) -> Bool
 }
 
 extension MixedOperation {
-    package var alwaysWrites: Bool { writes }
+    package func hasWritten(_ result: any Sendable) -> Bool { writes }
 }
 
 /// An operation whose writes a read can reveal.

@@ -82,4 +82,10 @@ struct OwnSystem: CustomTestStringConvertible {
 
         """
     }
+
+    /// Such a store with a cas that can't create a key.
+    static func withCas(_ store: String) -> String {
+        store.replacing(
+            "put: {", with: "cas: {method: PUT, path: /cas/$KEY, body: $EXPECTED $VALUE, mismatch: 409}, put: {")
+    }
 }

@@ -257,10 +257,10 @@ struct PowerLossTests {
         #expect(run.result.status == 4, "\(run.result.testDescription)")
     }
 
-    @Test("a sync that is seldom skipped is no pass", .enabled(if: Tier.isAll))
-    func seldomSkipped() async throws {
+    @Test("a sync that is seldom skipped is no pass", .enabled(if: Tier.isAll), arguments: ["seldom", "swaps"])
+    func seldomSkipped(way: String) async throws {
         let run = try await OwnSystem.run(
-            OwnSystem.smallStore("rare_syncs.py", way: "seldom", nodes: 1),
+            OwnSystem.withCas(OwnSystem.smallStore("rare_syncs.py", way: way, nodes: 1)),
             "--warm-up 0s --duration 12s --timeout 20s --fault '100ms power-off all for 10ms'")
         let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
         #expect(verdict.isViolated || verdict.reason?.contains("sync") == true, "\(verdict)")

@@ -2,6 +2,7 @@
 
 - first: the first after each checkpoint, which comes after every 900.
 - seldom: one in 500.
+- swaps: one in 100 of those that a cas makes.
 """
 
 import itertools
@@ -18,6 +19,7 @@ data = dict(line.split(" ", 1) for line in records.splitlines())
 log = os.open("log", os.O_WRONLY | os.O_CREAT | os.O_APPEND)
 lock = threading.Lock()
 writes = itertools.count(1)
+swaps = itertools.count(1)
 latest_writes = {}
 due = 900
 
@@ -37,7 +39,7 @@ def write_checkpoint():
     os.close(folder)
 
 
-def write(key, value):
+def write(key, value, is_swap=False):
     global due
     count = next(writes)
     # No write that overlaps this one may explain the key's older value.
@@ -48,13 +50,20 @@ def write(key, value):
     latest_writes[key] = count
     data[key] = value
     os.write(log, f"{key} {value}\n".encode())
-    if not is_first and not (way == "seldom" and count % 500 == 0):
+    is_seldom = count % 500 == 0 if way == "seldom" else way == "swaps" and is_swap and next(swaps) % 100 == 0
+    if not is_first and not is_seldom:
         os.fsync(log)
 
 
 def handle(key, value, _):
     with lock:
-        if value is not None:
+        if key.startswith("cas/"):
+            key = key.removeprefix("cas/")
+            expected, value = value.split()
+            if data.get(key) != expected:
+                return (409, "")
+            write(key, value, is_swap=True)
+        elif value is not None:
             write(key, value)
         return (200, data[key]) if key in data else (404, "")
 
