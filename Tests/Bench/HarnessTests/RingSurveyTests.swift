@@ -76,7 +76,7 @@ struct RingSurveyTests {
         ] as [(String, String, String?)])
     func verdict(flaw: String, promise: String, property: String?) throws {
         var survey = RingSurvey(nodes: 4, keys: 1_000, seed: 1)
-        survey.crowd = RingCrowd(mostNodes: 8, mostKeys: 200, nanoseconds: .seconds(600))
+        survey.crowds = [Self.smallCrowd]
         var processes = 0
         _ = try survey.run(try #require(.init(rawValue: promise)), seed: 1) {
             processes += 1
@@ -85,21 +85,30 @@ struct RingSurveyTests {
         #expect(survey.verdicts.first { !$0.verdict.isCorrect }?.property == property)
     }
 
-    /// A ring with one point for each node. Only two nodes of a crowd share one, which goes to the later.
+    private static let smallCrowd = RingCrowd(
+        names: (0..<10).map { "crowd-\($0)" }, mostKeys: 400, nanoseconds: .seconds(600))
+
+    /// A ring with one point for each node. The first and the last of the small crowd share one, as do Java's twins.
     private final class Colliding: NamedRing {
         private var points: [Int: String] = [:]
-        private let capacity: Int
+        /// Without one, a shared point goes to the later node, and leaves with either.
+        private let flaw: String
 
-        init(capacity: Int) { self.capacity = capacity }
+        init(_ flaw: String) { self.flaw = flaw }
 
-        private func point(of node: String) -> Int { node.replacing("-7-node", with: "-0-node").hashValue }
+        private func point(of node: String) -> Int {
+            node.replacing("crowd-9", with: "crowd-0").replacing("Aa", with: "BB").hashValue
+        }
 
         func add(_ node: String) throws {
-            guard points.count < capacity else { throw DeploymentError("it is full") }
+            if flaw == "full", points.count == 7 { throw DeploymentError("it is full") }
             points[point(of: node)] = node
         }
 
-        func remove(_ node: String) -> Bool {
+        func remove(_ node: String) throws -> Bool {
+            let isTaken = points[point(of: node)] != node
+            if flaw == "raises", isTaken { throw DeploymentError("it has no such point") }
+            if flaw == "keeps", node.hasPrefix("crowd") { return true }
             points[point(of: node)] = nil
             return true
         }
@@ -109,25 +118,36 @@ struct RingSurveyTests {
         }
     }
 
+    private func survey(_ flaw: String, _ promise: RingSurvey.Promise, _ crowd: RingCrowd) throws -> RingSurvey {
+        var survey = RingSurvey(nodes: 4, keys: 400, seed: 1)
+        survey.crowds = [crowd]
+        _ = try survey.run(promise, seed: 1) { Colliding(flaw) }
+        return survey
+    }
+
     @Test("a ring that is too slow for a crowd says so")
     func slowCrowd() throws {
-        var survey = RingSurvey(nodes: 4, keys: 400, seed: 1)
-        survey.crowd.nanoseconds = 0
-        _ = try survey.run(.consistent, seed: 1) { Colliding(capacity: 99) }
-        #expect(survey.untested?.contains("time only for") == true)
+        var crowd = Self.smallCrowd
+        crowd.nanoseconds = 0
+        #expect(try survey("", .consistent, crowd).untested?.contains("time only for") == true)
+    }
+
+    @Test("twins show a shared point in a small ring")
+    func twins() throws {
+        let crowd = RingCrowd(names: RingCrowd.twins.names, mostKeys: 400, nanoseconds: .seconds(600))
+        #expect(try survey("", .minimal, crowd).verdicts.contains(where: \.verdict.isViolated))
     }
 
     @Test(
-        "a crowd shows points that nodes share, and a full ring is no violation",
+        "a crowd shows points that nodes share, and only a full ring is excused",
         arguments: [
-            ("consistent", 99, ["monotoneOnRemove", "updateEqualsRebuild"]), ("minimal", 99, ["monotoneOnRemove"]),
-            ("deterministic", 99, []), ("consistent", 7, []),
+            ("consistent", "", ["monotoneOnRemove", "updateEqualsRebuild"]), ("minimal", "", ["monotoneOnRemove"]),
+            ("deterministic", "", []), ("consistent", "full", []), ("minimal", "raises", ["shared-points"]),
+            ("minimal", "keeps", ["membership"]),
         ])
-    func crowd(promise: String, capacity: Int, properties: [String]) throws {
-        var survey = RingSurvey(nodes: 4, keys: 400, seed: 1)
-        survey.crowd = RingCrowd(mostNodes: 10, mostKeys: 400, nanoseconds: .seconds(600))
-        _ = try survey.run(try #require(.init(rawValue: promise)), seed: 1) { Colliding(capacity: capacity) }
+    func crowd(promise: String, flaw: String, properties: [String]) throws {
+        let survey = try survey(flaw, try #require(.init(rawValue: promise)), Self.smallCrowd)
         #expect(survey.verdicts.filter { !$0.verdict.isCorrect }.map(\.property) == properties)
-        #expect((survey.untested?.contains("it is full") == true) == (capacity == 7))
+        #expect((survey.untested?.contains("it is full") == true) == (flaw == "full"))
     }
 }

@@ -1,6 +1,6 @@
 import Measurement
 
-/// A ring with so many nodes that some share a point, if its hash has only 32 bits. Their order may then matter.
+/// A ring in which some nodes share a point, if its hash has only 32 bits. Their order may then matter.
 struct RingCrowd {
     struct Findings {
         var nodes = 0
@@ -10,18 +10,41 @@ struct RingCrowd {
         var reordered = 0
         /// The keys that moved between other nodes when some left.
         var strays = 0
+        /// The first answer that named no member.
+        var stranger: String?
     }
 
-    /// With 160 points for each node, about 12 points are shared, and about 7 of these keys fall on them.
-    var mostNodes = 2_048
-    var mostKeys = 200_000
+    /// The ring didn't take all nodes. It may have a capacity.
+    struct Refusal: Error {
+        let cause: any Error
+    }
+
+    /// Pairs of names that collide in ketama, CRC-32, FNV-1a, FNV-1 and Java's `hashCode`. Each has one in either half.
+    static let twins = RingCrowd(
+        names: [
+            "cache806", "host-gnyijstj", "host-lpzntdck", "host-riscvnkd", "host-Aa",
+            "cache1698", "host-etislvlf", "host-fhobltux", "host-icvfxyer", "host-BB",
+        ], mostKeys: 20_000)
+
+    /// For any other hash. With 160 points for each node, about 12 are shared, and about 7 of the keys fall on them.
+    static func large(seed: UInt64) -> RingCrowd {
+        RingCrowd(names: (0..<2_048).map { "crowd-\(seed)-\($0)-node" }, mostKeys: 200_000)
+    }
+
+    let names: [String]
+    var mostKeys: Int
     /// For the additions, the lookups and the removals, each. A slow ring gets fewer.
     var nanoseconds = UInt64.seconds(2)
 
     /// - Parameter start: gives an empty ring in a new process.
-    func examine(comparingOrders: Bool, seed: UInt64, start: () throws -> any NamedRing) throws -> Findings {
+    func examine(comparingOrders: Bool, start: () throws -> any NamedRing) throws -> Findings {
         let ring = try start()
-        let members = try fill(ring, seed: seed)
+        let members: [String]
+        do {
+            members = try fill(ring)
+        } catch {
+            throw Refusal(cause: error)
+        }
         let before = try owners(in: ring, of: mostKeys, until: MonotonicClock.now() + nanoseconds)
         var found = Findings(nodes: members.count, keys: before.count, lookups: 2 * before.count)
         if comparingOrders {
@@ -30,26 +53,41 @@ struct RingCrowd {
             found.reordered = zip(before, try owners(in: other, of: before.count)).count(where: !=)
             found.lookups += before.count
         }
-        let end = MonotonicClock.now() + nanoseconds
-        var gone: Set<String> = []
-        for name in members.prefix(members.count / 2) {
-            guard MonotonicClock.now() < end, try ring.remove(name) else { break }
-            gone.insert(name)
-        }
-        found.strays = zip(before, try owners(in: ring, of: before.count)).count { $0 != $1 && !gone.contains($0) }
+        let gone = try halve(ring, members)
+        let after = try owners(in: ring, of: before.count)
+        found.strays = zip(before, after).count { $0 != $1 && !gone.contains($0) }
+        found.stranger =
+            Set(before).subtracting(members).min() ?? Set(after).subtracting(Set(members).subtracting(gone)).min()
         return found
     }
 
-    private func fill(_ ring: any NamedRing, seed: UInt64) throws -> [String] {
+    private func fill(_ ring: any NamedRing) throws -> [String] {
         let end = MonotonicClock.now() + nanoseconds
         var members: [String] = []
-        repeat {
-            members.append("crowd-\(seed)-\(members.count)-node")
-            try ring.add(members[members.count - 1])
+        for name in names {
+            guard members.count < 2 || MonotonicClock.now() < end else { break }
+            try ring.add(name)
+            members.append(name)
             // A ring may do its work only at the next lookup.
             if members.count.nonzeroBitCount == 1 { _ = try owners(in: ring, of: 1) }
-        } while members.count < 2 || (members.count < mostNodes && MonotonicClock.now() < end)
+        }
         return members
+    }
+
+    /// Returns the nodes that have left: the first ones, or the last if the ring can remove no others.
+    private func halve(_ ring: any NamedRing, _ members: [String]) throws -> Set<String> {
+        let end = MonotonicClock.now() + nanoseconds
+        var rest = members[...]
+        repeat {
+            if try ring.remove(rest[rest.startIndex]) {
+                rest.removeFirst()
+            } else if try ring.remove(rest[rest.endIndex - 1]) {
+                rest.removeLast()
+            } else {
+                break
+            }
+        } while 2 * rest.count > members.count && rest.count > 1 && MonotonicClock.now() < end
+        return Set(members).subtracting(rest)
     }
 
     private func owners(in ring: any NamedRing, of count: Int, until end: UInt64 = .max) throws -> [String] {

@@ -33,7 +33,7 @@ struct RingSurvey {
     private let ids: [String: PlacementNodeID]
     private(set) var lookups = 0
     private(set) var verdicts: [JudgedProperty] = []
-    var crowd = RingCrowd()
+    var crowds: [RingCrowd]
     /// What a pass leaves out, with a comma and the reason.
     private(set) var untested: String?
     /// The first answer that named no member.
@@ -47,6 +47,7 @@ struct RingSurvey {
     }
 
     init(nodes: Int, keys count: Int, seed: UInt64) {
+        crowds = [.twins, .large(seed: seed)]
         var random = SeededGenerator(seed: seed)
         keys = (0..<count).map { _ in "k" + String(random.next() >> 8, radix: 36) }
         names = (0...nodes).map { "node-\(seed)-\($0)" }
@@ -112,28 +113,33 @@ struct RingSurvey {
         let gains = [(grown, newcomer), (regrown, newcomer), (restored, leaver)].map { owners, joiner in
             owners.ids.count { $0 == ids[joiner] }
         }
-        judgeMembership(counts, gained: min(gains.min() ?? 0, gainOfLookalike))
-        if promise != .deterministic, verdicts.allSatisfy(\.verdict.isCorrect) {
-            judgeCrowd(promise, seed: seed, start: start)
+        for crowd in crowds where promise != .deterministic && stranger == nil {
+            guard verdicts.allSatisfy(\.verdict.isCorrect) else { break }
+            judge(crowd, promise, start: start)
         }
+        judgeMembership(counts, gained: min(gains.min() ?? 0, gainOfLookalike))
         return figures
     }
 
-    private mutating func judgeCrowd(_ promise: Promise, seed: UInt64, start: () throws -> any NamedRing) {
+    private mutating func judge(_ crowd: RingCrowd, _ promise: Promise, start: () throws -> any NamedRing) {
         let found: RingCrowd.Findings
         do {
-            found = try crowd.examine(comparingOrders: promise == .consistent, seed: seed, start: start)
+            found = try crowd.examine(comparingOrders: promise == .consistent, start: start)
+        } catch let refusal as RingCrowd.Refusal {
+            untested = "a ring of \(crowd.names.count) nodes, because \(Self.firstLine(of: refusal.cause))"
+            return
         } catch {
-            // A ring may have a capacity.
-            untested = "a ring of up to \(crowd.mostNodes) nodes, because \("\(error)".prefix { $0 != "\n" })"
+            let reason = "with nodes that may share a point, \(Self.firstLine(of: error))"
+            verdicts.append(JudgedProperty(property: "shared-points", verdict: .unknown(reason: reason), basis: reason))
             return
         }
         lookups += found.lookups
-        if found.nodes < crowd.mostNodes || 2 * found.keys < crowd.mostKeys {
+        stranger = found.stranger
+        if found.nodes < crowd.names.count || 2 * found.keys < crowd.mostKeys {
             untested =
-                "points that nodes share, because there was time only for \(found.nodes) nodes and \(found.keys) keys"
+                "a ring of \(crowd.names.count) nodes, because there was time only for \(found.nodes) and \(found.keys) keys"
         }
-        let cause = "; two nodes may share a point"
+        let cause = "; two of them may share a point"
         if found.reordered > 0 {
             let subject = "two processes that got \(found.nodes) nodes in another order"
             add(
@@ -145,6 +151,8 @@ struct RingSurvey {
             "when some of \(found.nodes) nodes left, \(found.strays) of \(found.keys) keys moved between others" + cause
         )
     }
+
+    private static func firstLine(of error: any Error) -> Substring { "\(error)".prefix { $0 != "\n" } }
 
     /// A ring may remove nodes by a prefix, or hash a name and a number without a separator.
     ///
