@@ -124,23 +124,21 @@ extension MatrixExpansion {
         return fits ? nil : end + usual
     }
 
-    /// Hosts drop packets in silence, so a request that a fault has met may wait for its whole timeout.
-    func windowOnHosts(of trial: PlannedTrial) -> UInt64 {
+    /// The window in which the clients of a system file get over its last fault.
+    func windowForWaits(of trial: PlannedTrial, hasHosts: Bool) -> UInt64 {
         let faults = matrix.faults.map(\.value)
-        guard faults.allSatisfy({ $0.cue == nil && $0.origin == nil }),
-            let end = faults.map(\.end).max(), end <= .seconds(3_600)
+        guard faults.allSatisfy({ $0.cue == nil && $0.origin == nil }), let end = faults.map(\.end).max(),
+            end <= .seconds(3_600)
         else { return trial.windowNanoseconds }
-        return max(trial.windowNanoseconds, end + TrialDefaults.timeoutNanoseconds + .seconds(2))
-    }
-
-    /// A lock whose release is lost stays held for its lease. Nil unless a user's lock needs a longer window for that.
-    func windowForLeases(of trial: PlannedTrial) -> UInt64? {
-        let faults = matrix.faults.map(\.value)
+        var window = trial.windowNanoseconds
+        // Hosts drop packets in silence, so a request may wait for its whole timeout.
+        if hasHosts { window = max(window, end + TrialDefaults.timeoutNanoseconds + .seconds(2)) }
+        // A lock whose release is lost stays held for its lease.
         let lease = trial.workload.leaseNanoseconds
-        guard trial.isFromFile, trial.family == .locks, lease <= PlannedTrial.longestLeaseWait else { return nil }
-        guard faults.allSatisfy({ $0.cue == nil && $0.origin == nil && !$0.strikesHolder }) else { return nil }
-        guard let end = faults.map(\.end).max(), end <= .seconds(3_600) else { return nil }
-        return max(trial.windowNanoseconds, end + lease + .seconds(3))
+        guard trial.isFromFile, trial.family == .locks, lease <= PlannedTrial.longestLeaseWait,
+            !faults.contains(where: \.strikesHolder)
+        else { return window }
+        return max(window, end + lease + .seconds(3))
     }
 
     /// A stale read needs hot keys, but the load would overwrite those before a loss of power shows an older loss.

@@ -165,8 +165,9 @@ struct MatrixExpansion {
         if one.inFlight.isEmpty, let depth = entry.client?.loadDefaults.inFlight { trial.inFlight = depth }
         trial.workload.seed = trial.seed
         if !one.has(.duration), let window = windowForFaults { trial.windowNanoseconds = window }
-        if !one.has(.duration), let window = windowForLeases(of: trial) { trial.windowNanoseconds = window }
-        if !one.has(.duration), system.outside?.hasHosts == true { trial.windowNanoseconds = windowOnHosts(of: trial) }
+        if !one.has(.duration) {
+            trial.windowNanoseconds = windowForWaits(of: trial, hasHosts: system.outside?.hasHosts == true)
+        }
         if subject.hasThreads, one.clients.isEmpty { trial.clients = TrialDefaults.threads }
         // Each client may need a process of its own, so that a fault can strike it.
         let strikesHolder = matrix.faults.contains(where: \.value.strikesHolder)

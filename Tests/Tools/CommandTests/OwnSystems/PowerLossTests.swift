@@ -266,6 +266,17 @@ struct PowerLossTests {
         #expect(verdict.isViolated || verdict.reason?.contains("sync") == true, "\(verdict)")
     }
 
+    @Test("the default window on hosts outlasts the timeouts of a cut", arguments: [("network: hosts", 9), ("", 5)])
+    func windowOnHosts(key: String, seconds: Int) async throws {
+        try await TemporaryFolder.with { folder in
+            try (OwnSystem.smallStore("durable.py", way: "fsync", nodes: 3) + key)
+                .write(to: folder.appending(path: "mine.yaml"), atomically: true, encoding: .utf8)
+            let result = try await Command.run(
+                ["run", "mine.yaml", "--dry-run", "--fault", "1s partition 0|rest for 1s"], in: folder)
+            #expect(result.output.contains(" \(seconds) s "), "\(result.testDescription)")
+        }
+    }
+
     @Test("a store gets hot and cold keys", arguments: ["linearizable", "session"])
     func coldKeys(promise: String) async throws {
         try await TemporaryFolder.with { folder in
