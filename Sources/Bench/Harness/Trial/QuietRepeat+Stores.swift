@@ -46,12 +46,19 @@ extension QuietRepeat {
         return [reading.aimed(at: .requests), loaded.aimed(at: .rareWork)]
     }
 
-    /// The same with the trial's own keys, if the system refuses more. Its writes may be unable to create them.
+    /// The same with a load that the system accepts. One kind of write may be unable to create the further keys.
     func fitted(to objection: (PlannedTrial) -> String?, after trial: PlannedTrial) -> QuietRepeat {
         guard plan.family == .consensus, objection(plan) != nil else { return self }
         var fitted = self
-        fitted.plan.workload.keyCount = trial.workload.keyCount
-        fitted.plan.workload.keys = trial.workload.keys
+        let shares = plan.workload.mix.shares
+        let writes = shares.filter { !plan.profile.readingKinds.contains($0.kind) }
+        for refused in writes where writes.count > 1 {
+            let text = shares.filter { $0 != refused }.map { "\($0.kind)=\($0.weight)" }.joined(separator: ",")
+            guard let mix = try? OperationMix(parsing: text) else { preconditionFailure("the kinds were read before") }
+            fitted.plan.workload.mix = mix
+            if objection(fitted.plan) == nil { return fitted }
+        }
+        fitted.plan.workload = trial.workload
         return fitted
     }
 

@@ -149,13 +149,31 @@ struct CrashSeriesTests {
         #expect(second.map(\.description).joined(separator: "; ") == round)
     }
 
-    @Test("a series keeps the trial's keys if the system refuses more", arguments: [true, false])
-    func refusedKeys(isRefused: Bool) throws {
-        let seen = try ObservedTrial.observations(faults: ObservedTrial.crash)
+    @Test(
+        "a series leaves out a write that can't create its keys, or else keeps the trial's",
+        arguments: [("get=50,put=30,cas=20", ["get", "put"], true), ("get=50,cas=50", ["get", "cas"], false)])
+    func refusedKeys(mix: String, kinds: [String], hasColdKeys: Bool) throws {
+        var seen = try ObservedTrial.observations(faults: ObservedTrial.crash)
+        seen.measured.plan.workload.mix = try OperationMix(parsing: mix)
+        let trial = seen.measured.plan
         let series = try #require(QuietRepeat.ofStore(after: seen, operations: 400).last)
-        let fitted = series.fitted(to: { _ in isRefused ? "too many keys" : nil }, after: seen.measured.plan)
-        let expected: Int = isRefused ? seen.measured.plan.workload.keyCount : 2_000
-        #expect(fitted.plan.workload.keyCount == expected)
+        let fitted = series.fitted(to: { $0.workload.mix.kinds.contains("cas") ? "no" : nil }, after: trial)
+        #expect(fitted.plan.workload.mix.shares.map(\.kind) == kinds)
+        #expect(fitted.plan.workload.keyCount == (hasColdKeys ? 2_000 : trial.workload.keyCount))
+    }
+
+    @Test(
+        "a wrong answer is no violation once a round may have come too early",
+        arguments: [(nil, true), (10, false), (30, true)] as [(UInt64?, Bool)])
+    func guessedReadiness(time: UInt64?, isViolated: Bool) throws {
+        var seen = try ObservedTrial.observations(faults: ObservedTrial.crash)
+        var repetition = seen
+        let event = Counterexample.Event(actor: "c0", label: "get", startNanoseconds: 15, endNanoseconds: 20)
+        let verdict = Verdict.violated(Counterexample(summary: "a write was lost", events: [event]))
+        repetition.history?.verdicts = [JudgedProperty(property: "linearizable", verdict: verdict, basis: "")]
+        seen.add(quietRepeat: repetition, disturbance: nil, guessedAt: time)
+        #expect(seen.assessed.verdict.isViolated == isViolated)
+        #expect((seen.assessed.verdict.reason?.contains("'ready'") == true) == !isViolated)
     }
 
     @Test("replicas that may lag get keys that aren't written again", arguments: ["eventual", "linearizable"])
