@@ -37,8 +37,8 @@ public struct DeploymentAbilities {
     package var term: (() -> UInt64?)?
     /// Whether a restarted member takes connections. Without it, a member does as soon as its restart is applied.
     package var takesConnections: ((_ member: Int) -> Bool)?
-    /// Waits until members pass the user's test of readiness; false if one doesn't in time.
-    package var awaitReadiness: ((_ members: [NodeID]) -> Bool)?
+    /// Waits until restarted members have their data again, as far as that can be known.
+    package var awaitReadiness: ((_ members: [NodeID]) -> Readiness)?
     /// The folder that has each member's data under its number.
     package var dataFolder: String?
     /// The files of each member; empty unless the trial has started them on this host.

@@ -20,7 +20,7 @@ struct FaultScheduleTests {
         var servesAt: UInt64 = 0
         var losesNodeAt = UInt64.max
         var isServing: Bool { time >= servesAt }
-        var getsReady = true
+        var readiness = Readiness.shown
         var successor: NodeID?
         var leaderlessFrom = UInt64.max
         var hasLostNode: Bool { time >= losesNodeAt }
@@ -33,9 +33,9 @@ struct FaultScheduleTests {
 
         func awaitTakeover() -> NodeID? { successor }
 
-        func awaitReadiness(of nodes: [NodeID]) -> Bool {
+        func awaitReadiness(of nodes: [NodeID]) -> Readiness {
             applied += nodes.map { "\(time) ready \($0)" }
-            return getsReady || nodes.isEmpty
+            return readiness
         }
 
         func state(of node: Int) -> NodeState? { nil }
@@ -129,7 +129,7 @@ struct FaultScheduleTests {
 
     @Test("a further round of crashes waits for the restarted nodes that it spares", arguments: [true, false])
     func readiness(getsReady: Bool) throws {
-        cluster.getsReady = getsReady
+        cluster.readiness = getsReady ? .shown : .lacking
         try run(
             "10ms kill 0; 20ms restart 0; 30ms kill 0; 40ms restart 0; 50ms kill 1; 60ms restart 1",
             as: CrashSeries(faultsPerRound: 2, leastRounds: 3, focus: .requests))

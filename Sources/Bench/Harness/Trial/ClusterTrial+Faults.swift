@@ -45,6 +45,7 @@ extension ClusterTrial {
     private func noteCrashSeries(after schedule: FaultSchedule) {
         seen.measured.plan.faults = Array(plan.faults.prefix(schedule.records.count))
         untestedSteps = stepsLeft(by: schedule)
+        timeOfGuessedReadiness = schedule.timeOfGuessedReadiness
     }
 
     private func stepsLeft(by schedule: FaultSchedule) -> String? {

@@ -25,13 +25,14 @@ extension ClusterTrial {
         let check = DrillCheck(of: first.measured.plan, environment)
         let interruption = environment.interruption
         var sickness = check?.lastingFailure()
-        let progress = TrialProgress(task: "repeating the faults", after: first.draft.allOperations)
-        environment.live?.begin { progress }
         defer { environment.live?.end() }
         var notice: String?
         var withBusyHolders = 0
         var startOfKind = MonotonicClock.now()
-        for quiet in repeats {
+        let operations = first.draft.allOperations
+        for (place, quiet) in repeats.enumerated() {
+            let task = "repeating the faults (\(place + 1) of \(repeats.count))"
+            environment.live?.begin { TrialProgress(task: task, after: operations) }
             if let sickness {
                 let gap = "no command ran, because the check of --repeat-drill \(sickness)"
                 seen.quietRepeat = QuietObservation(faults: seen.quietRepeat?.faults ?? [], gap: gap)
@@ -103,7 +104,7 @@ extension ClusterTrial {
     }
 
     private func add(_ repetition: Observations, of quiet: QuietRepeat, to seen: inout Observations) {
-        seen.add(quietRepeat: repetition, disturbance: quietUsers?.disturbance)
+        seen.add(quietRepeat: repetition, disturbance: quietUsers?.disturbance, guessedAt: timeOfGuessedReadiness)
         if quiet.isUnderLoad { seen.add(doubtsOfLoadedRepeat: repetition) }
         if let untestedSteps, Assessment.record(of: seen).verdict.isCorrect { seen.note(untested: untestedSteps) }
         keepEvidence(of: repetition, in: &seen)

@@ -48,6 +48,8 @@ final class ClusterTrial {
     var untested: String?
     /// The same for the kills of a ``CrashSeries``.
     var untestedSteps: String?
+    /// See ``FaultSchedule/timeOfGuessedReadiness``.
+    var timeOfGuessedReadiness: UInt64?
     private var untestedLeader: String?
     /// Why the further adapters of a lock's holders haven't started; nil if they have.
     var failureOfHolders: String?

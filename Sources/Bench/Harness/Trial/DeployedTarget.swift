@@ -69,7 +69,7 @@ struct DeployedTarget: FaultTarget {
         deployment.abilities.aimCrash?(nodes, inRecovery) ?? .none
     }
     func awaitTakeover() -> NodeID? { deployment.abilities.awaitTakeover?(hasServedWrite) }
-    func awaitReadiness(of nodes: [NodeID]) -> Bool { deployment.abilities.awaitReadiness?(nodes) ?? true }
+    func awaitReadiness(of nodes: [NodeID]) -> Readiness { deployment.abilities.awaitReadiness?(nodes) ?? .shown }
     func state(of node: Int) -> NodeState? { nil }
 
     func leader(among nodes: [Int]) -> NodeID? { deployment.leader(among: nodes) }

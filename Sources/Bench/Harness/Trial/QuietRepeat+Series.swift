@@ -5,7 +5,9 @@ import Records
 extension QuietRepeat {
     /// A series has fewer rounds if the nodes would be down for longer.
     private static let usualRounds = (count: UInt64(2)...8, downtime: UInt64.seconds(24))
-    private static let aimedRounds = (count: UInt64(2)...24, downtime: CrashSeries.longestNanoseconds)
+    private static let aimedRounds = (
+        count: 2...UInt64(CrashSeries.mostRounds), downtime: CrashSeries.longestNanoseconds
+    )
 
     /// The same crash again as soon as it has ended. Nil unless the faults only kill the same nodes together and
     /// restart them, since a system may not tolerate other overlaps.

@@ -11,23 +11,28 @@ extension QuietRepeat {
             return []
         }
         let nodes = nodesKilledTogether(in: seen)
-        guard nodes.count > 1, let faults = try? round(killing: nodes[0], and: nodes[1]) else { return [] }
-        var base = loaded ?? QuietRepeat(of: trial, .eachFault)
-        base.isUnderLoad = true
-        var series = base.repeating(faults, leastRounds: nodes.count, aimedAt: .takeovers(among: nodes))
-        // Each node dies first in turn. The schedule chooses the second.
-        let rounds = (0..<series.plan.faults.count / faults.count).compactMap {
-            try? round(killing: nodes[($0 + 1) % nodes.count], and: nodes[$0 % nodes.count])
-        }
+        guard nodes.count > 1 else { return [] }
+        var series = loaded ?? QuietRepeat(of: trial, .eachFault)
+        series.isUnderLoad = true
+        let rounds = (0..<CrashSeries.mostRounds).map { round(killing: nodes[$0 % nodes.count]) }
         series.plan.faults = cued(Array(rounds.joined()))
+        series.plan.crashSeries = CrashSeries(
+            faultsPerRound: rounds[0].count, leastRounds: nodes.count, focus: .takeovers(among: nodes))
         return [series]
     }
 
-    private static func round(killing first: Int, and second: Int) throws -> [TimedFault] {
-        let faults = [
-            "served+300ms kill \(first)", "+1ms kill \(second)", "+200ms restart \(first)", "+0s restart \(second)",
+    /// The schedule rewrites all but the first fault, once it knows who takes over.
+    private static func round(killing node: Int) -> [TimedFault] {
+        let id = NodeID(UInt32(node))
+        let faults: [(FaultCue, Fault)] = [
+            (FaultCue(.served, plus: .milliseconds(300)), .kill(id)), (FaultCue(plus: .milliseconds(1)), .kill(id)),
+            (FaultCue(plus: .milliseconds(200)), .restart(id)), (.atOnce, .restart(id)),
         ]
-        return cued(try faults.map(TimedFault.init(parsing:)))
+        return faults.map { cue, fault in
+            var timed = TimedFault(after: 0, "\(fault)", origin: nil)
+            timed.cue = cue
+            return timed
+        }
     }
 
     /// The nodes of which the user's faults allow any two to be down: the most that were killed at once.

@@ -33,6 +33,7 @@ struct CrashRounds {
     /// What would stay untested if the series ended now.
     var omission: CrashSeries.Omission? {
         if latestBest == .newStep { return .steps }
+        if nodesOfTakeovers != nil, vainRounds < series.leastRounds { return .steps }
         return !testsRecoveries || isRecoveryTested ? nil : .recoveries
     }
 

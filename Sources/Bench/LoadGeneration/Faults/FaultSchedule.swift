@@ -47,9 +47,7 @@ package struct FaultSchedule {
     private var catchUps = CatchUps()
     private var lengths = FaultLengths()
     /// Nil unless the kills are aimed.
-    private var crashes: CrashRounds?
-    /// Whether a node waits in its recovery or its takeover for the next fault.
-    private var isAimed = false
+    private var crashes: CrashAiming?
     /// The latest fault, and the node that led then.
     private var latest: (fault: TimedFault, leader: NodeID?)?
     /// The client that the last `pause holder` has paused.
@@ -60,7 +58,7 @@ package struct FaultSchedule {
         active = ActiveFaults(resolver, nodes: nodes)
         followsEvents = plan.followsEvents
         preparesAll = plan.isQuietRepeat
-        crashes = plan.crashSeries.map(CrashRounds.init)
+        crashes = plan.crashSeries.map(CrashAiming.init)
         cues = CueWatch(window: start..<start + plan.windowNanoseconds)
         letters = NodeLetters(nodes: nodes)
         // Real systems have longer election timeouts than ours.
@@ -74,6 +72,8 @@ package struct FaultSchedule {
 
     /// What the aimed crashes have left untested.
     package var omission: CrashSeries.Omission? { crashes?.omission }
+    /// See ``CrashAiming/timeOfGuess``.
+    package var timeOfGuessedReadiness: UInt64? { crashes?.timeOfGuess }
 
     package var leaders: [LeaderSighting] { cues.leaders }
 
@@ -129,12 +129,12 @@ package struct FaultSchedule {
                 holder = client
                 heldSince = time - min(time, start)
             }
-            guard awaitRestartedNodes(target) else {
+            guard crashes?.admits(left, after: records, target) != false else {
                 left = []
                 break
             }
             var leader = leader(for: next, target)
-            let text = killOfLeaderForTakeover(leader) ?? next.text(holder: holder)
+            let text = crashes?.kill(ofLeader: leader, after: records) ?? next.text(holder: holder)
             let letter = next.cue?.leaderLetter
             if leader == nil, active.resolver.needsLeader(text) || (letter != nil && cues.outcome?.isMissed != true) {
                 let deadline = electionDeadline ?? target.now + electionNanoseconds
@@ -149,17 +149,15 @@ package struct FaultSchedule {
             let isFirstOfKills = next.form?.isPlainKill == true && latest?.fault.strikesTogether(with: next) != true
             latest = (next, leader)
             let isNamed = letter.map { give($0, to: leader, target) } ?? true
-            if isFirstOfKills, !isAimed { aimCrash(letters.numbered(text), leader: leader, target) }
+            if isFirstOfKills { aimCrash(letters.numbered(text), leader: leader, target) }
             let record = inject(letters.numbered(text), leader: leader, continuesLoss: continuesLoss, target)
-            isAimed = false
             records.append(record)
             endWait(lacksLeader: !isNamed, target)
             // A node loses power only at the end of that fault's work.
             let since = next.form?.powerLoss == nil ? record.afterNanoseconds : target.now &- start
             if record.failure == nil { lengths.note(next, at: heldSince ?? since) }
             pollDeaths(target)
-            aimAtTakeover(target)
-            endRoundOfCrashes(target)
+            crashes?.follow(records, &left, elapsed: target.now &- start, target)
         }
         guard followsEvents, left.isEmpty, isDue(target) else { return }
         if active.resolver.roles.hasLeader { _ = cues.leader(among: active.running(in: target), target) }
@@ -174,81 +172,11 @@ package struct FaultSchedule {
         return FaultResolver.roles(in: text).allSatisfy { $0 == ClusterRoles.follower } ? last : nil
     }
 
-    /// Before a further round of crashes, waits for the restarted nodes that it spares at first. They may hold no copy of
-    /// the data yet.
-    ///
-    /// - Returns: false if one doesn't get ready.
-    private func awaitRestartedNodes(_ target: any FaultTarget) -> Bool {
-        guard let crashes, records.count.isMultiple(of: crashes.faultsPerRound), !isAimed, electionDeadline == nil,
-            let first = left.first
-        else { return true }
-        let restarts = records.suffix(crashes.faultsPerRound).compactMap(\.form).filter(\.isRestart)
-        let kills = left.prefix { $0.strikesTogether(with: first) }.filter { FaultResolver.roles(in: $0.text).isEmpty }
-        let struck = crashes.nodesOfTakeovers == nil ? kills.compactMap(\.form?.killedNode) : []
-        let spared = Set(restarts.flatMap(\.nodes)).subtracting(struck).subtracting(active.dead)
-        return target.awaitReadiness(of: spared.sorted())
-    }
-
     private mutating func aimCrash(_ text: String, leader: NodeID?, _ target: any FaultTarget) {
         // A kill that finds no node is missed when it is injected.
-        guard let crashes, crashes.nodesOfTakeovers == nil,
-            let kill = try? active.resolver.resolve(text, leader: leader)
-        else { return }
-        let point = target.aimCrash(at: kill.fault.nodes + companions(of: kill), inRecovery: false)
-        self.crashes?.note(point)
-    }
-
-    /// The first kill of a round of takeovers, if the leader may get it.
-    private func killOfLeaderForTakeover(_ leader: NodeID?) -> String? {
-        guard let crashes, let leader, crashes.nodesOfTakeovers?.contains(Int(leader.rawValue)) == true else {
-            return nil
-        }
-        return records.count.isMultiple(of: crashes.faultsPerRound) ? "\(Fault.kill(leader))" : nil
-    }
-
-    /// After the first kill of a round of takeovers, gives the second one to the node that takes over, if any does.
-    private mutating func aimAtTakeover(_ target: any FaultTarget) {
-        guard crashes?.nodesOfTakeovers != nil, active.dead.count == 1, let dead = active.dead.first,
-            left.first?.form?.isPlainKill == true, left.count >= 3
-        else { return }
-        let held = target.awaitTakeover()
-        crashes?.note(held == nil ? .none : .newStep)
-        // The kill of any other node could move the lead, so that no later round would strike it first.
-        let rest: [Fault] =
-            held.map { [.kill($0), .restart(dead), .restart($0)] } ?? [.restart(dead), .kill(dead), .restart(dead)]
-        for (place, fault) in zip(left.indices, rest) { left[place].text = "\(fault)" }
-        if held == nil { left[left.startIndex + 1].cue = FaultCue(.up) }
-        isAimed = true
-    }
-
-    private mutating func endRoundOfCrashes(_ target: any FaultTarget) {
-        guard let sequel = crashes?.sequel(afterFaults: records.count, elapsed: target.now &- start) else { return }
-        if sequel.aimsAtRecovery, aimAtRecovery(target) { return }
-        if !sequel.goesOn { left = [] }
-    }
-
-    /// Holds one of the nodes that have just been restarted, and lets the next round kill those at once.
-    ///
-    /// - Returns: false if none has come to a step that needs a crash.
-    private mutating func aimAtRecovery(_ target: any FaultTarget) -> Bool {
-        let nodes = records.reversed().prefix { $0.form?.isRestart == true }.flatMap { $0.form?.nodes ?? [] }
-        let kills = left.prefix { $0.form?.isPlainKill == true }
-        let restarts = left[kills.endIndex...].prefix { $0.form?.isRestart == true }
-        guard let first = kills.first, kills.count == nodes.count, restarts.count == nodes.count,
-            kills.allSatisfy({ $0.strikesTogether(with: first) }),
-            restarts.endIndex - kills.startIndex == crashes?.faultsPerRound
-        else { return false }
-        let point = target.aimCrash(at: nodes, inRecovery: true)
-        crashes?.note(inRecovery: point)
-        guard point != .none else { return false }
-        // A role may have passed to another node.
-        for (place, node) in nodes.reversed().enumerated() {
-            left[kills.startIndex + place].text = "\(Fault.kill(node))"
-            left[restarts.startIndex + place].text = "\(Fault.restart(node))"
-        }
-        left[kills.startIndex].cue = .atOnce
-        isAimed = true
-        return true
+        guard crashes != nil, let kill = try? active.resolver.resolve(text, leader: leader) else { return }
+        let nodes = kill.fault.nodes + companions(of: kill)
+        crashes?.aim(at: nodes, target)
     }
 
     /// The window's end must not spare some nodes of a fault that has struck others.

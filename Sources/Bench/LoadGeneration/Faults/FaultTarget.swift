@@ -32,8 +32,8 @@ package protocol FaultTarget {
     func aimCrash(at nodes: [NodeID], inRecovery: Bool) -> CrashTarget
     /// The same for a node that takes over from the one just killed; nil if none comes to a step that needs a crash.
     func awaitTakeover() -> NodeID?
-    /// Waits until restarted nodes pass the user's test of readiness; false if one doesn't in time.
-    func awaitReadiness(of nodes: [NodeID]) -> Bool
+    /// Waits until restarted nodes have their data again, as far as that can be known.
+    func awaitReadiness(of nodes: [NodeID]) -> Readiness
     /// Applies a fault to nodes and clients.
     func apply(_ fault: Fault) throws
     /// Applies a `power-off`, which has a position in the plan. The other nodes lose power at the same moment, by the next faults.
@@ -62,7 +62,7 @@ extension FaultTarget {
 
     package func awaitTakeover() -> NodeID? { nil }
 
-    package func awaitReadiness(of nodes: [NodeID]) -> Bool { true }
+    package func awaitReadiness(of nodes: [NodeID]) -> Readiness { .shown }
 
     package func cutPower(_ fault: Fault, number: Int, along others: [NodeID]) throws { try apply(fault) }
 

@@ -45,6 +45,27 @@ extension Observations {
             gap: gap ?? disturbance ?? lackOfSign(in: other))
     }
 
+    /// The same for a series of crashes whose rounds may have come too early from some time on.
+    ///
+    /// They may then have taken the last copy of data in memory, which the user's own faults never do.
+    package mutating func add(quietRepeat other: Observations, disturbance: String?, guessedAt time: UInt64?) {
+        var taken = self
+        taken.add(quietRepeat: other, disturbance: disturbance)
+        let example = taken.history?.verdicts.lazy.compactMap(\.verdict.counterexample).first
+        let events = example?.unit == nil ? example?.events : nil
+        let moment = events?.map { $0.endNanoseconds ?? $0.startNanoseconds }.max() ?? .max
+        let finding = taken.quietRepeat?.isCause == true ? "an answer was wrong" : taken.quietRepeat?.gap
+        guard let time, moment > time, let finding else {
+            self = taken
+            return
+        }
+        isInterrupted = taken.isInterrupted
+        quietRepeat = QuietObservation(
+            faults: taken.quietRepeat?.faults ?? [],
+            gap: "\(finding). A kill may have come before a restarted node had its data again; "
+                + "let 'ready' in the file test that")
+    }
+
     /// The same for the trial itself with a longer timeout.
     ///
     /// Its clients wait so long that they may miss a fault, or the return of service. That leaves the trial's own pass

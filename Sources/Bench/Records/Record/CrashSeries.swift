@@ -22,6 +22,7 @@ package struct CrashSeries: Sendable, Hashable {
         case recoveries
     }
 
+    package static let mostRounds = 24
     /// No further round begins after this time.
     package static let longestNanoseconds = UInt64.seconds(45)
 
@@ -39,6 +40,15 @@ package struct CrashSeries: Sendable, Hashable {
         self.leastRounds = leastRounds
         self.focus = focus
     }
+}
+
+/// What is known about restarted nodes before a further round of a ``CrashSeries``.
+package enum Readiness: Sendable {
+    /// They have passed the user's test, or keep their data on disk.
+    case shown
+    /// They have only had some time.
+    case guessed
+    case lacking
 }
 
 /// The point in its work at which a node waits for its kill.

@@ -52,7 +52,7 @@ extension TimedFault {
     /// The most times that one fault is repeated in a trial.
     package static let mostOccurrences: UInt64 = 1_000
 
-    private init(after nanoseconds: UInt64, _ text: String, origin: String?) {
+    package init(after nanoseconds: UInt64, _ text: String, origin: String?) {
         afterNanoseconds = nanoseconds
         parsedText = Parsed(text)
         self.origin = origin

@@ -17,6 +17,8 @@ final class CrashAim: CallWatcher {
         /// The answers to clients since it was armed, or since it has let rare work pass.
         var answers: UInt64 = 0
         var latestSpared: UInt64 = 0
+        /// The writes of all members to other files than their output.
+        var fileWrites = 0
         /// The step of a send, by its socket. Finding that out takes longer than the send.
         var sends: [String: StepGaps.Step?] = [:]
         var held: (call: HeldCall, target: CrashTarget)?
@@ -28,6 +30,8 @@ final class CrashAim: CallWatcher {
     private static let rareNanoseconds = UInt64.seconds(5)
     /// The filter slows a member down, so rare work gets this much more time if the member has done too little.
     private static let extraNanoseconds = UInt64.seconds(20)
+    /// A member without data on disk may still note its role or its peers there.
+    private static let writesOfData = 50
     private static let mostSockets = 4_096
     /// How long a start may take, and how long its work may go on when the member takes connections.
     private static let recoveryNanoseconds = (closed: UInt64.seconds(10), open: UInt64.milliseconds(300))
@@ -148,10 +152,12 @@ final class CrashAim: CallWatcher {
 
     /// Says why no crash can be aimed at some steps; nil if no such step was seen.
     var stepsOutOfReach: String? {
-        let takeover = "other nodes take further steps while one is down; to test those, kill two nodes at once"
+        let takeover = "a node takes further steps while another is down; to test those, let one fault kill both"
         let lacksTakeover = !series.areTakeoversTested && state.value.gaps.hasUntestedTakeover
         return unseenWrites.value ?? (lacksTakeover ? takeover : nil)
     }
+
+    var seesDataOnDisk: Bool { state.value.fileWrites >= Self.writesOfData }
 
     func noteKill(of member: Int) {
         if let nodes = series.focus.nodesOfTakeovers, state.value.gaps.areAllUp {
@@ -178,6 +184,7 @@ final class CrashAim: CallWatcher {
         guard let step = step(of: call) else { return false }
         var isHeld = false
         state.update { state in
+            if case .file = step, call.facts.descriptor > STDERR_FILENO { state.fileWrites += 1 }
             let sighting = state.gaps.gap(before: step, of: call.facts.thread, in: call.member)
             guard state.members.contains(call.member) else { return }
             if step == .answer { state.answers += 1 }

@@ -31,9 +31,20 @@ extension ManagedCluster {
         try start(member)
     }
 
-    func awaitReadiness(of own: [Int]) -> Bool {
+    /// Says which member fails the user's test of readiness although all run; nil if none does.
+    func awaitReadiness(of own: [Int]) -> String? {
+        guard members.with({ $0.allSatisfy { !$0.groups.isEmpty } }) else { return nil }
         let patience = newPatience()
-        return own.allSatisfy { (try? insist(on: steps.ready, called: "ready", at: $0, patience)) != nil }
+        for member in own {
+            do {
+                try insist(on: steps.ready, called: "ready", at: member, patience)
+            } catch {
+                // A node's death and an interruption have reasons of their own.
+                guard incidents().isEmpty, !isCancelled() else { return nil }
+                return "after the restarts, 'ready' didn't succeed at node \(member) \(timeLimit)"
+            }
+        }
+        return nil
     }
 
     private func setUp(_ member: Int, _ patience: Patience) throws {

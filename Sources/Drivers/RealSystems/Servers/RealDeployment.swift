@@ -31,8 +31,8 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
     /// The number of the election that the latest leader to be found has won.
     private var term: UInt64?
     private var isSurrounded = false
-    /// A member that took no connections after the restarts.
-    private var closedMember: Int?
+    /// Says which member didn't come back after the restarts.
+    private var lostMember: String?
     private var comparison = ReplicaComparison()
     /// Says which replicas had different data after the faults.
     private var divergence: String?
@@ -189,7 +189,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
             abilities.memberFiles = managed.files
             abilities.term = { [self] in term }
             abilities.takesConnections = managed.takesConnections
-            abilities.awaitReadiness = { managed.awaitReadiness(of: $0.map { Int($0.rawValue) }) }
+            abilities.awaitReadiness = { [self] in awaitReadiness(of: $0.map { Int($0.rawValue) }, in: managed) }
             abilities.withholdSyncs = { try managed.withholdSyncs(of: $0.map { Int($0.rawValue) }, $1) }
             if let aim = managed.crashAim {
                 abilities.aimCrash = { nodes, inRecovery in
@@ -203,7 +203,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
             }
             // A restart could hide that a node hasn't come back.
             abilities.nextLoss = { [self] in
-                closedMember == nil && divergence == nil && !servers.lacksNode ? managed.power?.decideNextLoss() : nil
+                lostMember == nil && divergence == nil && !servers.lacksNode ? managed.power?.decideNextLoss() : nil
             }
         }
         if let hosts = cluster.value?.layout.hostNetwork {
@@ -218,13 +218,27 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
         return abilities
     }
 
+    private func awaitReadiness(of members: [Int], in cluster: ManagedCluster) -> Readiness {
+        guard cluster.steps.ready == nil else {
+            lostMember = cluster.awaitReadiness(of: members)
+            return lostMember == nil ? .shown : .lacking
+        }
+        let isInMemory = request.plan.setsDurability && request.plan.durability == .memory
+        if !isInMemory, cluster.crashAim?.seesDataOnDisk == true { return .shown }
+        cluster.wait(.seconds(2))
+        return .guessed
+    }
+
     /// Waits for restarted members, whose state is to be read too, and sends the clients to those that hold the data.
     private func prepareFinalReads() {
         if let cluster = cluster.value, request.plan.faults.contains(where: { $0.form?.isRestart == true }) {
             let patience = Patience(nanoseconds: .seconds(5) + 3 * startNanoseconds) { [request] in request.isCancelled
             }
             while cluster.layout.members.contains(where: cluster.isClosed), !patience.isOver { Pause.milliseconds(50) }
-            if !request.isCancelled { closedMember = cluster.layout.members.first(where: cluster.isClosed) }
+            if !request.isCancelled, let member = cluster.layout.members.first(where: cluster.isClosed) {
+                lostMember = "node \(member) took no connections after its restart"
+            }
+            lostMember = lostMember ?? (cluster as? ManagedCluster)?.awaitReadiness(of: Array(cluster.layout.members))
         }
         servers.redirectClients(control)
         divergence = divergence ?? comparison.awaitEqualData(on: replicated, under: request.plan, control)
@@ -362,7 +376,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
         if let note = Self.note(onWeakReadsIn: trial) { seen.notes.append(note) }
         seen.extras["elections"] = elections.map { Double($0) }
         seen.staysUp = staysUp
-        if let absence = closedMember.map({ "node \($0) took no connections after its restart" }) ?? divergence {
+        if let absence = lostMember ?? divergence {
             seen.blindSpots.append(absence)
             seen.absence = seen.absence ?? absence
         }

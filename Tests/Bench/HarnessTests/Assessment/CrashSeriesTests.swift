@@ -49,6 +49,7 @@ struct CrashSeriesTests {
     @Test("takeovers end when each node has died in vain in a row")
     func endOfTakeovers() {
         #expect(series([.none, .newStep, .none, .newStep], focus: .takeovers(among: [0, 1])) == ("cccccc", nil))
+        #expect(series([], secondsEach: 50, focus: .takeovers(among: [0, 1])) == ("c", .steps))
     }
 
     @Test(
@@ -63,7 +64,7 @@ struct CrashSeriesTests {
         let plan = QuietRepeat.ofTakeovers(after: seen, like: nil).first?.plan
         #expect(plan?.crashSeries?.focus.nodesOfTakeovers == nodes)
         let kills = plan?.faults.prefix(8).map(\.text).filter { $0.hasPrefix("kill") }
-        #expect(kills == nodes.map { _ in ["kill 2", "kill 0", "kill 0", "kill 2"] })
+        #expect(kills == nodes.map { _ in ["kill 0", "kill 0", "kill 2", "kill 2"] })
     }
 
     @Test(

@@ -51,10 +51,28 @@ struct AimedCrashTests {
     @Test("a store whose cas can't create keys passes, although a series has further ones", .enabled(if: Tier.isAll))
     func casWithoutCreate() async throws {
         let run = try await OwnSystem.run(
-            store("renaming").replacing(
-                "put: {", with: "cas: {method: PUT, path: /cas/$KEY, body: $EXPECTED $VALUE, mismatch: 409}, put: {"),
+            OwnSystem.withCas(store("renaming")),
             "--warm-up 0s --duration 3s --fault '1s kill 0 for 100ms'")
         #expect(run.records.first?.verdict.isCorrect == true, "\(run.result.testDescription)")
+    }
+
+    @Test(
+        "no round takes the last copy in memory for a violation, and a node must get ready again",
+        .enabled(if: Tier.isAll),
+        arguments: [
+            ("5", true, nil), ("5", false, "let 'ready' in the file"), ("never", true, "'ready' didn't succeed"),
+        ]
+            as [(String, Bool, String?)])
+    func rejoining(way: String, hasTest: Bool, reason: String?) async throws {
+        let keys =
+            "leader: {http: /_leads, field: leads}\nstart-timeout: 15s\n"
+            + (hasTest ? "ready: curl -sf $ADDRESS/_ready\n" : "")
+        let run = try await OwnSystem.run(
+            OwnSystem.smallStore("rejoining.py", way: way, nodes: 2) + keys,
+            Self.flags.replacing("kill 0", with: "kill leader"))
+        let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
+        #expect(
+            reason.map { verdict.reason?.contains($0) == true } ?? verdict.isCorrect, "\(run.result.testDescription)")
     }
 
     @Test("without the filter, a pass says that no crash was aimed", .enabled(if: Tier.isAll))
