@@ -149,6 +149,14 @@ struct FaultScheduleTests {
         #expect(faults == (isHeld ? "kill 2; kill 1; restart 2; restart 1" : "kill 2; restart 2; kill 2; restart 2"))
     }
 
+    @Test("a series that has tested recoveries ends with two more crashes", arguments: [true, false])
+    func closingRound(testsRecoveries: Bool) throws {
+        try run(
+            "10ms kill 0; 20ms restart 0; 30ms kill 0; 40ms restart 0; 50ms kill 0; 60ms restart 0; 70ms kill 0",
+            as: CrashSeries(faultsPerRound: 2, leastRounds: 1, focus: testsRecoveries ? .rareWork : .requests))
+        #expect(cluster.applied.count == (testsRecoveries ? 6 : 2))
+    }
+
     @Test("a fault gives up after a second without a leader, and the next one follows")
     func noLeader() throws {
         cluster.electedAt = .max

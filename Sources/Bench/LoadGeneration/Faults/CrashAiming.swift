@@ -3,9 +3,15 @@ import Records
 
 /// Aims the kills of a ``CrashSeries``. It rewrites the faults that a ``FaultSchedule`` has left, and ends them early.
 struct CrashAiming {
+    /// A checkpoint may happen to come before the first.
+    private static let closingRounds = 2
+
     private var rounds: CrashRounds
     /// Whether a node waits in its recovery or its takeover for the next fault.
     private var isAimed = false
+    /// Whether the last rounds have begun, which strike at once. A recovery may lose what is written after it, and
+    /// an aimed round would wait until a checkpoint has mended that.
+    private var isClosing = false
     /// The position of the latest round that has been admitted.
     private var admitted = 0
     /// When a round first struck without a sign that the restarted nodes had their data again.
@@ -47,7 +53,7 @@ struct CrashAiming {
 
     /// Waits until one of the nodes that are to die together is between two steps, unless one is held already.
     mutating func aim(at nodes: [NodeID], _ target: any FaultTarget) {
-        guard !isAimed, rounds.nodesOfTakeovers == nil else { return }
+        guard !isAimed, !isClosing, rounds.nodesOfTakeovers == nil else { return }
         rounds.note(target.aimCrash(at: nodes, inRecovery: false))
     }
 
@@ -58,6 +64,7 @@ struct CrashAiming {
         _ records: [FaultRecord], _ left: inout ArraySlice<TimedFault>, elapsed: UInt64, _ target: any FaultTarget
     ) {
         isAimed = false
+        guard !isClosing else { return }
         if rounds.nodesOfTakeovers != nil, records.count % rounds.faultsPerRound == 1,
             let dead = records.last?.form?.killedNode
         {
@@ -65,7 +72,9 @@ struct CrashAiming {
         }
         guard let sequel = rounds.sequel(afterFaults: records.count, elapsed: elapsed) else { return }
         if sequel.aimsAtRecovery { aimAtRecovery(after: records, &left, target) }
-        if !isAimed, !sequel.goesOn { left = [] }
+        guard !isAimed, !sequel.goesOn else { return }
+        isClosing = true
+        left = left.prefix(rounds.testsRecoveries ? Self.closingRounds * rounds.faultsPerRound : 0)
     }
 
     /// Gives the round's second kill to the node that takes over, if any does.

@@ -37,7 +37,7 @@ struct CrashRounds {
         return !testsRecoveries || isRecoveryTested ? nil : .recoveries
     }
 
-    private var testsRecoveries: Bool { series.focus == .all || series.focus == .rareWork }
+    var testsRecoveries: Bool { series.focus == .all || series.focus == .rareWork }
 
     mutating func note(_ target: CrashTarget) { bestOfRound = max(bestOfRound, target) }
 
