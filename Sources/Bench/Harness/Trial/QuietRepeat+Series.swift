@@ -33,6 +33,13 @@ extension QuietRepeat {
         -> QuietRepeat
     {
         let downtime = max(1, round[round.count - 1].afterNanoseconds - round[0].afterNanoseconds)
+        var round = round
+        // The time that the user leaves a restarted node before the next kill must lie between two rounds too.
+        for (restart, kill) in zip(round, round.dropFirst())
+        where restart.form?.isRestart == true && kill.form?.isPlainKill == true {
+            let pause = kill.afterNanoseconds - restart.afterNanoseconds
+            if pause > round[0].cue?.delayNanoseconds ?? 0 { round[0].cue?.delayNanoseconds = pause }
+        }
         func rounds(within bounds: (count: ClosedRange<UInt64>, downtime: UInt64)) -> Int {
             Int(min(max(bounds.count.lowerBound, bounds.downtime / downtime), bounds.count.upperBound))
         }

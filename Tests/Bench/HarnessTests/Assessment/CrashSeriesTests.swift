@@ -150,6 +150,13 @@ struct CrashSeriesTests {
         #expect(second.map(\.description).joined(separator: "; ") == round)
     }
 
+    @Test("the time that the user leaves between two crashes lies between two rounds too")
+    func pauseBetweenRounds() throws {
+        let seen = try ObservedTrial.observations(faults: ["1s kill 0", "2s restart 0", "7s kill 1", "8s restart 1"])
+        let faults = QuietRepeat.ofStore(after: seen, operations: 400).first?.plan.faults
+        #expect(faults?.dropFirst(4).first?.description == "served+5s kill 0")
+    }
+
     @Test(
         "a series leaves out a write that can't create its keys, or else keeps the trial's",
         arguments: [("get=50,put=30,cas=20", ["get", "put"], true), ("get=50,cas=50", ["get", "cas"], false)])
