@@ -112,12 +112,12 @@ extension ClusterTrial {
 
     /// A node that a crash has left unable to run is quoted in the reason.
     private func keepEvidence(of repetition: Observations, in seen: inout Observations) {
-        guard let failed = repetition.failedRestart, seen.defect == nil else {
-            seen.evidence = keepEvidence(of: seen)
-            return
-        }
-        seen.evidence = keepEvidence(of: repetition)
-        guard let line = seen.evidence?.lines.last(where: { $0.node == failed.node }) else { return }
+        // A wrong answer that counts is the trial's own defect by now.
+        let isOfRepeat = seen.defect == nil && seen.quietRepeat?.gap != nil && repetition.defect?.kind != .wrongAnswer
+        seen.evidence = keepEvidence(of: isOfRepeat ? repetition : seen)
+        guard isOfRepeat, let failed = repetition.failedRestart,
+            let line = seen.evidence?.lines.last(where: { $0.node == failed.node })
+        else { return }
         seen.quietRepeat?.gap = "\(failed.words), after printing '\(line.text)'"
     }
 
