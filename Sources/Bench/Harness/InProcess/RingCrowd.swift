@@ -2,14 +2,20 @@ import Measurement
 
 /// A ring in which some nodes share a point, if its hash has only 32 bits. Their order may then matter.
 struct RingCrowd {
+    struct Move {
+        let key: String
+        let from: String
+        let to: String
+    }
+
     struct Findings {
         var nodes = 0
         var keys = 0
         var lookups = 0
         /// The keys that another process has placed differently, which got the nodes in reverse.
-        var reordered = 0
+        var reordered: [Move] = []
         /// The keys that moved between other nodes when some left.
-        var strays = 0
+        var strays: [Move] = []
         /// The first answer that named no member.
         var stranger: String?
     }
@@ -24,7 +30,7 @@ struct RingCrowd {
         names: [
             "cache806", "host-gnyijstj", "host-lpzntdck", "host-riscvnkd", "host-Aa",
             "cache1698", "host-etislvlf", "host-fhobltux", "host-icvfxyer", "host-BB",
-        ], mostKeys: 20_000)
+        ], mostKeys: 20_000, areChosen: true)
 
     /// For any other hash. With 160 points for each node, about 12 are shared, and about 7 of the keys fall on them.
     static func large(seed: UInt64) -> RingCrowd {
@@ -33,6 +39,8 @@ struct RingCrowd {
 
     let names: [String]
     var mostKeys: Int
+    /// Whether the names are known to collide.
+    var areChosen = false
     /// For the additions, the lookups and the removals, each. A slow ring gets fewer.
     var nanoseconds = UInt64.seconds(2)
 
@@ -50,15 +58,21 @@ struct RingCrowd {
         if comparingOrders {
             let other = try start()
             for name in members.reversed() { try other.add(name) }
-            found.reordered = zip(before, try owners(in: other, of: before.count)).count(where: !=)
+            found.reordered = Self.moves(from: before, to: try owners(in: other, of: before.count))
             found.lookups += before.count
         }
         let gone = try halve(ring, members)
         let after = try owners(in: ring, of: before.count)
-        found.strays = zip(before, after).count { $0 != $1 && !gone.contains($0) }
+        found.strays = Self.moves(from: before, to: after).filter { !gone.contains($0.from) }
         found.stranger =
             Set(before).subtracting(members).min() ?? Set(after).subtracting(Set(members).subtracting(gone)).min()
         return found
+    }
+
+    private static func key(_ number: Int) -> String { "key-\(number)" }
+
+    private static func moves(from before: [String], to after: [String]) -> [Move] {
+        before.indices.filter { before[$0] != after[$0] }.map { Move(key: key($0), from: before[$0], to: after[$0]) }
     }
 
     private func fill(_ ring: any NamedRing) throws -> [String] {
@@ -94,7 +108,7 @@ struct RingCrowd {
         var owners: [String] = []
         repeat {
             let batch = min(max(16, owners.count), 5_000, count - owners.count)
-            let keys = (owners.count..<owners.count + batch).map { "key-\($0)" }
+            let keys = (owners.count..<owners.count + batch).map(Self.key)
             owners += try ring.nodes(of: keys[...])
         } while owners.count < count && MonotonicClock.now() < end
         return owners

@@ -136,20 +136,23 @@ struct RingSurvey {
         lookups += found.lookups
         stranger = found.stranger
         if found.nodes < crowd.names.count || 2 * found.keys < crowd.mostKeys {
-            untested =
-                "a ring of \(crowd.names.count) nodes, because there was time only for \(found.nodes) and \(found.keys) keys"
+            let keys = "placed only \(found.keys) of \(crowd.mostKeys) keys"
+            let shortfall = found.nodes < crowd.names.count ? "took only \(found.nodes) nodes" : keys
+            untested = "a ring of \(crowd.names.count) nodes, because in the time it \(shortfall)"
         }
-        let cause = "; two of them may share a point"
-        if found.reordered > 0 {
-            let subject = "two processes that got \(found.nodes) nodes in another order"
+        let setting = crowd.areChosen ? "with names chosen to collide in 32 bits" : "with \(found.nodes) nodes"
+        if let move = found.reordered.first {
             add(
                 "updateEqualsRebuild", isBroken: true,
-                "\(subject) placed \(found.reordered) of \(found.keys) keys differently" + cause)
+                "\(setting), the order of the nodes decided \(found.reordered.count) of \(found.keys) keys: "
+                    + "\(move.key) went to \(move.from), and in reverse order to \(move.to)")
         }
-        add(
-            "monotoneOnRemove", isBroken: found.strays > 0,
-            "when some of \(found.nodes) nodes left, \(found.strays) of \(found.keys) keys moved between others" + cause
-        )
+        if let move = found.strays.first {
+            add(
+                "monotoneOnRemove", isBroken: true,
+                "\(setting), \(found.strays.count) of \(found.keys) keys moved when other nodes left: "
+                    + "\(move.key) from \(move.from) to \(move.to)")
+        }
     }
 
     private static func firstLine(of error: any Error) -> Substring { "\(error)".prefix { $0 != "\n" } }
