@@ -49,6 +49,13 @@ struct AtomicityTests {
         #expect(AtomicityChecker.check(history).counterexample?.summary.hasPrefix(start) == true)
     }
 
+    @Test("missing money comes with an account that lacks it")
+    func accountOfMissingMoney() {
+        let transfers = [Self.transfer(1, 0, 1, 40, .committed)]
+        let history = BankHistory(initialBalances: [100, 100], finalBalances: [60, 100], transfers: transfers)
+        #expect(AtomicityChecker.check(history).counterexample?.notes.first?.contains("account 1") == true)
+    }
+
     struct Fault: Sendable, CustomTestStringConvertible {
         var name: String
         var plant: @Sendable (inout BankHistory) -> Void

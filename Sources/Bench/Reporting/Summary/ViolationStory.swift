@@ -35,8 +35,11 @@ struct ViolationStory {
         let steps: [Block] =
             if let cycle = example.cycle {
                 [.notes(cycle.map { "\($0.transaction): \($0.reason)." } + witnesses(outside: cycle))]
+            } else if !example.events.isEmpty {
+                [.table(table)]
             } else {
-                example.events.isEmpty ? [] : [.table(table)]
+                example.notes.isEmpty
+                    ? [] : [.notes(example.notes.prefix(4).map { "\($0.trimmed.capitalisedSentence)." })]
             }
         return [.sentences([headline])] + steps
     }

@@ -18,8 +18,8 @@ public enum AtomicityChecker {
         let decisions = TransactionDecisions(history)
         var verdicts = [decisions.verdict, audits(history)]
         if let final = history.finalBalances {
-            verdicts.append(conservation(history, final))
-            verdicts.append(BalanceExplanation(history, decisions, final, deadline: deadline).verdict)
+            let explanation = BalanceExplanation(history, decisions, final, deadline: deadline).verdict
+            verdicts += [conservation(history, final, detail: explanation.counterexample), explanation]
         } else if history.audits.isEmpty {
             verdicts.append(.unknown(reason: "neither final balances nor audits were read"))
         }
@@ -60,11 +60,14 @@ public enum AtomicityChecker {
                 events: [wrong.event.asOffender] + concurrent.prefix(12).map(\.event)))
     }
 
-    private static func conservation(_ history: BankHistory, _ final: [Int64]) -> Verdict {
+    /// - Parameter detail: names accounts that no outcome of the transfers explains.
+    private static func conservation(_ history: BankHistory, _ final: [Int64], detail: Counterexample?) -> Verdict {
         let before = history.initialBalances.reduce(0, &+)
         let after = final.reduce(0, &+)
         if before == after { return .correct }
         return .violated(
-            Counterexample(summary: "conservation: the accounts held \(before) before the load, and \(after) after it"))
+            Counterexample(
+                summary: "conservation: the accounts held \(before) before the load, and \(after) after it",
+                events: detail?.events ?? [], notes: detail.map { [$0.summary] + $0.notes } ?? []))
     }
 }
