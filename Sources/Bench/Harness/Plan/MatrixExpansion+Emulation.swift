@@ -155,15 +155,16 @@ extension MatrixExpansion {
     /// Each loss of power leaves about thirty transfers in doubt, which the final balances must tell apart. Further
     /// losses may follow the window.
     func addAccounts(to one: inout TrialMatrix, of entries: [CatalogueEntry]) throws(ScenarioError) {
-        let needed = entries.compactMap { $0.client?.accountsUnderFaults }.max()
+        var needed = entries.compactMap { $0.client?.accountsUnderFaults }.max()
+        // While a node is silent, each user leaves another transfer in doubt with each timeout.
+        let isLong = matrix.faults.contains { $0.value.silenceNanoseconds > .seconds(2) }
+        if isLong, entries.allSatisfy(\.service.hasSummedWrites), hasFile { needed = max(needed ?? 0, 1_024) }
         // Further accounts of a running bank may be in use.
         if let needed, !matrix.faults.isEmpty, one.connect.isEmpty {
             try one.setUnlessGiven(.keyCount, to: "\(needed)")
         }
         let losses = matrix.faults.count(where: \.value.cutsPower)
-        guard losses > 0, entries.allSatisfy(\.service.hasSummedWrites),
-            entries.contains(where: { $0.file != nil })
-        else { return }
+        guard losses > 0, entries.allSatisfy(\.service.hasSummedWrites), hasFile else { return }
         try one.setUnlessGiven(.keyCount, to: "\(128 * min(losses + 3, 8))")
     }
 
@@ -191,6 +192,9 @@ extension MatrixExpansion {
             trial.workload.quietAccounts = count..<count
         }
     }
+
+    /// Whether any of the systems is from a file. Its needs then set the load of all, or they couldn't be compared.
+    var hasFile: Bool { matrix.systems.contains { (try? catalogue.entry(named: $0.value.system))?.file != nil } }
 
     private var hasOtherSystems: Bool {
         matrix.systems.contains { (try? catalogue.entry(named: $0.value.system))?.cluster == nil }

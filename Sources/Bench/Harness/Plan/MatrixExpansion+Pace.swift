@@ -11,7 +11,7 @@ extension MatrixExpansion {
         let isImpatient = entry.client?.outside?.isImpatientUnderFaults == true && !trial.faults.isEmpty
         if !one.has(.timeout) { trial.timeoutNanoseconds = trial.usualTimeoutNanoseconds / (isImpatient ? 5 : 1) }
         // The lease of a holder that is struck must end within the window.
-        let strikesHolder = entry.file != nil && trial.faults.contains(where: \.namesHolder)
+        let strikesHolder = trial.faults.contains(where: \.namesHolder) && hasFile
         if !one.has(.lease) { trial.workload.leaseNanoseconds = trial.usualLeaseNanoseconds / (strikesHolder ? 10 : 1) }
         if !one.has(.timeout), strikesHolder { trial.timeoutNanoseconds = trial.usualTimeoutNanoseconds }
 

@@ -171,7 +171,7 @@ struct MatrixExpansion {
         if subject.hasThreads, one.clients.isEmpty { trial.clients = TrialDefaults.threads }
         // Each client may need a process of its own, so that a fault can strike it.
         let strikesHolder = matrix.faults.contains(where: \.value.strikesHolder)
-        if entry.file != nil, strikesHolder, one.clients.isEmpty { trial.clients = 4 }
+        if strikesHolder, hasFile, one.clients.isEmpty { trial.clients = 4 }
         try setArrivals(of: &trial, one)
         try setPopulation(of: &trial, one, entry)
         trial.ignore(entry.service.ignoredSettings)

@@ -111,6 +111,14 @@ extension TimedFault {
         return afterNanoseconds + min(length, .max - afterNanoseconds)
     }
 
+    /// The length that `for` gives a pause or a cut; 0 for any other fault.
+    package var silenceNanoseconds: UInt64 {
+        guard let phrase = try? FaultPhrase(text), ["pause", "partition", "one-way"].contains(phrase.verb) else {
+            return 0
+        }
+        return phrase.length ?? 0
+    }
+
     /// Whether it is a `power-off`, also of several nodes or for some time.
     package var cutsPower: Bool { (try? FaultPhrase(text))?.verb == "power-off" }
 

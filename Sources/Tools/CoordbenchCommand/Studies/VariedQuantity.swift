@@ -54,7 +54,10 @@ struct VariedQuantity {
             if case .leaderLoss = condition { isOfHolder = false }
             target = isOfHolder ? .holderPause(turn: Self.turn(in: sample)) : .pause
             words = "a pause of " + (isOfHolder ? "the holder" : hasLeader ? "the leader" : "the first node")
-            if isOfHolder { usual = "1ms..\(DurationText.write(2 * sample.workload.leaseNanoseconds))" }
+            let lease = sample.workload.leaseNanoseconds
+            // Each trial of a user's library takes many seconds, and a far shorter pause ends no lease.
+            let least = sample.isFromFile ? max(lease / 10, .milliseconds(1)) : .milliseconds(1)
+            if isOfHolder { usual = "\(DurationText.write(least))..\(DurationText.write(2 * lease))" }
         } else if let (range, value) = subject.numbers(ofOption: name) {
             try subject.refuse(option: name)
             (target, unit) = (.option, .number)

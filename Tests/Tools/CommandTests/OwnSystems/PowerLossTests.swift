@@ -277,6 +277,21 @@ struct PowerLossTests {
         }
     }
 
+    @Test("a lock beside a user's gets the same clients and the same lease")
+    func equalLocks() async throws {
+        try await TemporaryFolder.with { folder in
+            try lockServer("fsync").write(to: folder.appending(path: "mine.yaml"), atomically: true, encoding: .utf8)
+            let words = [
+                "run", "mine.yaml", "raft-lock", "--fault", "1s pause holder for 2s", "--dry-run", "--format", "json",
+            ]
+            let plan = try await Command.run(words, in: folder).output
+            for field in [/"clients"\W+(\d+)/, /"leaseNanoseconds"\W+(\d+)/] {
+                let values = plan.matches(of: field).map(\.1)
+                #expect(values.count == 2 && Set(values).count == 1, "\(plan)")
+            }
+        }
+    }
+
     @Test("a store gets hot and cold keys", arguments: ["linearizable", "session"])
     func coldKeys(promise: String) async throws {
         try await TemporaryFolder.with { folder in
@@ -292,13 +307,16 @@ struct PowerLossTests {
     }
 
     @Test(
-        "a user's bank gets more accounts, and a saga under any fault",
-        arguments: [("atomic", "power-off all", "512"), ("atomic", "kill 0", "64"), ("compensated", "kill 0", "1024")])
+        "a user's bank gets more accounts for a loss of power or a long pause, and a saga under any fault",
+        arguments: [
+            ("atomic", "power-off all", "512"), ("atomic", "kill 0", "64"), ("compensated", "kill 0", "1024"),
+            ("atomic", "pause 0 for 8s", "1024"),
+        ])
     func accounts(promise: String, fault: String, count: String) async throws {
         try await TemporaryFolder.with { folder in
             try "{service: bank, promise: \(promise), start: ./bank, client: {adapter: ./adapter}}"
                 .write(to: folder.appending(path: "mine.yaml"), atomically: true, encoding: .utf8)
-            let faults = ["--fault", "1s \(fault) for 1s"]
+            let faults = ["--fault", "1s \(fault)" + (fault.contains("for") ? "" : " for 1s")]
             let result = try await Command.run(
                 ["run", "mine.yaml", "--dry-run", "--format", "json"] + faults, in: folder)
             #expect(result.output.firstMatch(of: /"keyCount"\W+(\d+)/)?.1 == count[...], "\(result.testDescription)")
