@@ -51,6 +51,8 @@ struct FaultPhraseTests {
             ("1s cut node 1 for 1s", "1 partition 1|rest; 2 heal"),
             ("1s isolate the leader for 1s; 3s crash node 1", "1 partition 0|rest; 2 heal; 3 kill 1"),
             ("1s slow disk leader 10x; 2s kill 0 1", "1 slow disk 0 x10; 2 kill 0; 2 kill 1"),
+            ("1s kill -9 leader; 2s partition 1 from the rest", "1 kill 0; 2 partition 1|rest"),
+            ("1s pause all followers; 2s power-loss 0", "1 pause 1; 1 pause 2; 2 power-off 0"),
             ("1s kill holder for 1s", "1 kill c0; 2 restart c0"),
         ])
     func expanded(script: String, faults: String) throws { #expect(try written(script) == faults) }
@@ -66,7 +68,7 @@ struct FaultPhraseTests {
             ("1s delay 1 9ms", "'delay 0>1 9ms'"), ("1s kill 0-1", "'0,1'"),
             ("1s power-off", "'power-off all for 1s'"), ("1s stop leader", "'pause' to freeze it"),
             ("1s partition 0|1|2", "two sides, as in 'partition 0|rest'"), ("1s kill random", "draws faults"),
-            ("1s delay leader>rest 9ms", "'delay leader>follower 9ms'"),
+            ("1s delay leader>rest 9ms", "'delay 0>1 9ms'"),
             ("1s slow disk followers x2", "'slow disk 1,2 x2'"),
         ])
     func nearMiss(script: String, advice: String) {

@@ -233,9 +233,13 @@ struct MatrixExpansion {
                 throw refuse(
                     "\(trial.variant) has one node here, so '\(fault.value.text)' has no link to cut; see --nodes")
             }
-            if fault.value.namesHolder, fault.value.form == .client(0, .kill), system.own != nil {
+            if trial.nodes == 1, case .delay? = fault.value.form {
                 throw refuse(
-                    "'kill holder' is for system files; write 'pause holder', or name a client, as in 'kill c0'")
+                    "\(trial.variant) has one node here, so no link between nodes; --rtt slows its clients' links")
+            }
+            if fault.value.namesHolder, fault.value.form == .client(0, .kill), system.own != nil {
+                let advice = hasFile ? "" : ", or name a client, as in 'kill c0'"
+                throw refuse("'kill holder' is for system files; write 'pause holder'" + advice)
             }
             let resolved: Fault
             do throws(FaultTextError) {

@@ -10,7 +10,8 @@ struct FaultPhrase {
 
     private static let spellings: [(typed: String, meant: String)] = [
         (", ", ","), ("->", ">"), (" > ", ">"), (" |", "|"), ("| ", "|"), ("poweroff", "power-off"),
-        ("power off", "power-off"), (" the ", " "), (" node ", " "), (" nodes ", " "), (" and ", ","),
+        ("power off", "power-off"), ("power-loss", "power-off"), ("power loss", "power-off"), ("kill -9 ", "kill "),
+        ("all followers", "followers"), (" the ", " "), (" node ", " "), (" nodes ", " "), (" and ", ","),
         ("leader>followers", "leader>rest"), ("followers>leader", "rest>leader"),
         ("former leader", FaultResolver.formerLeader), ("old leader", FaultResolver.formerLeader),
     ]
@@ -55,7 +56,8 @@ struct FaultPhrase {
         if Self.verbsForSeveral.contains(verb), words.dropFirst().allSatisfy({ Int($0) != nil }) {
             words = [verb, words.dropFirst().joined(separator: ",")]
         }
-        if verb == "partition", words.count == 2, !last.contains("|") { words[1] += "|\(Self.rest)" }
+        if verb == "partition", words.count == 4, words[2] == "from" { words = [verb, "\(words[1])|\(last)"] }
+        if verb == "partition", words.count == 2, !words[1].contains("|") { words[1] += "|\(Self.rest)" }
         if verb == "slow", last.last == "x" { words[words.count - 1] = "x" + last.dropLast() }
     }
 
@@ -83,8 +85,8 @@ struct FaultPhrase {
         guard ["delay", "clog"].contains(verb), words.count == 3 else { return nil }
         let ends = words[1].split(separator: ">").map(String.init)
         let isGroup = words[1].contains(",") || ends.contains(where: [Self.all, Self.rest, Self.followers].contains)
-        let link = ends.first == ClusterRoles.leader ? "leader>follower" : "0>1"
-        return isGroup || ends.count == 1 ? "write one fault for each link, as in '\(verb) \(link) \(words[2])'" : nil
+        guard isGroup || ends.count == 1 else { return nil }
+        return "--rtt slows all links; or write one fault for each link, as in '\(verb) 0>1 \(words[2])'"
     }
 
     /// A system's own roles and crash points keep their spelling.

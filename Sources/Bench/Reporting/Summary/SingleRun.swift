@@ -186,6 +186,9 @@ struct SingleRun {
         }
         guard !clauses.isEmpty else { return "\(story.capitalisedSentence)." }
         let effects = clauses.joined(separator: "; ")
+        if isOutagePartial, isOutageOlderThanFaults {
+            return "\(story.capitalisedSentence). \(effects.capitalisedSentence)."
+        }
         if let noOutage { return "After \(story), \(effects). \(noOutage)" }
         guard let own = SyncHold(in: record, partialOutage: partialOutage)?.outageOfLoss else {
             return "After \(story), \(effects)." + holdOfSyncs
