@@ -55,9 +55,11 @@ struct CrashRounds {
         guard elapsed <= CrashSeries.longestNanoseconds else { return Sequel(aimsAtRecovery: false, goesOn: false) }
         // Only the death of some nodes causes a takeover.
         let counted = nodesOfTakeovers == nil ? rounds - inRecoveries : vainRounds
+        let goesOn = counted < series.leastRounds || latestBest != .none
+        // The load of that series mostly reads, so it seldom writes over what a recovery has damaged.
+        let hasSpareRounds = series.focus == .requests && !goesOn
         return Sequel(
-            aimsAtRecovery: testsRecoveries && inRecoveries < Self.mostInRecoveries,
-            goesOn: counted < series.leastRounds || latestBest != .none)
+            aimsAtRecovery: (testsRecoveries || hasSpareRounds) && inRecoveries < Self.mostInRecoveries, goesOn: goesOn)
     }
 
     private mutating func endRound() {

@@ -37,7 +37,12 @@ struct CrashSeriesTests {
     @Test("it ends after its least rounds, when a round finds no step")
     func end() {
         #expect(series([]) == ("cc", nil))
-        #expect(series([.newStep, .testedStep], recoveries: [true], focus: .requests) == ("ccc", nil))
+        #expect(series([.newStep, .testedStep], focus: .requests) == ("ccc", nil))
+    }
+
+    @Test("a series for requests turns to recoveries when it has met all their steps")
+    func spareRounds() {
+        #expect(series([.newStep, .testedStep], recoveries: [true, true], focus: .requests) == ("cccrr", nil))
     }
 
     @Test("each crash in service may be followed by some within its recovery, fourteen in all")
