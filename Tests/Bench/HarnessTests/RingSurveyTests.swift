@@ -102,6 +102,7 @@ struct RingSurveyTests {
 
         func add(_ node: String) throws {
             if flaw == "full", points.count == 7 { throw DeploymentError("it is full") }
+            if flaw == "clashes", points[point(of: node)] != nil { throw DeploymentError("the point is taken") }
             points[point(of: node)] = node
         }
 
@@ -143,7 +144,7 @@ struct RingSurveyTests {
         arguments: [
             ("consistent", "", ["monotoneOnRemove", "updateEqualsRebuild"]), ("minimal", "", ["monotoneOnRemove"]),
             ("deterministic", "", []), ("consistent", "full", []), ("minimal", "raises", ["shared-points"]),
-            ("minimal", "keeps", ["membership"]),
+            ("minimal", "keeps", ["membership"]), ("minimal", "clashes", ["shared-points"]),
         ])
     func crowd(promise: String, flaw: String, properties: [String]) throws {
         let survey = try survey(flaw, try #require(.init(rawValue: promise)), Self.smallCrowd)

@@ -20,7 +20,7 @@ struct RingCrowd {
         var stranger: String?
     }
 
-    /// The ring didn't take all nodes. It may have a capacity.
+    /// The ring didn't take all nodes, and seems to have a capacity.
     struct Refusal: Error {
         let cause: any Error
     }
@@ -47,12 +47,7 @@ struct RingCrowd {
     /// - Parameter start: gives an empty ring in a new process.
     func examine(comparingOrders: Bool, start: () throws -> any NamedRing) throws -> Findings {
         let ring = try start()
-        let members: [String]
-        do {
-            members = try fill(ring)
-        } catch {
-            throw Refusal(cause: error)
-        }
+        let members = try fill(ring, start: start)
         let before = try owners(in: ring, of: mostKeys, until: MonotonicClock.now() + nanoseconds)
         var found = Findings(nodes: members.count, keys: before.count, lookups: 2 * before.count)
         if comparingOrders {
@@ -75,17 +70,37 @@ struct RingCrowd {
         before.indices.filter { before[$0] != after[$0] }.map { Move(key: key($0), from: before[$0], to: after[$0]) }
     }
 
-    private func fill(_ ring: any NamedRing) throws -> [String] {
+    private func fill(_ ring: any NamedRing, start: () throws -> any NamedRing) throws -> [String] {
         let end = MonotonicClock.now() + nanoseconds
         var members: [String] = []
         for name in names {
             guard members.count < 2 || MonotonicClock.now() < end else { break }
-            try ring.add(name)
+            do {
+                try add(name, to: ring, of: members.count)
+            } catch {
+                throw try isFull(with: members.count, start()) ? Refusal(cause: error) : error
+            }
             members.append(name)
-            // A ring may do its work only at the next lookup.
-            if members.count.nonzeroBitCount == 1 { _ = try owners(in: ring, of: 1) }
         }
         return members
+    }
+
+    /// Whether an empty ring fails at the same size with other names. A shared point wouldn't come just there again.
+    private func isFull(with count: Int, _ ring: any NamedRing) throws -> Bool {
+        let others = (0...count).map { "other-\($0)-node" }
+        for name in others.dropLast() { try ring.add(name) }
+        do {
+            try add(others[count], to: ring, of: count)
+            return false
+        } catch {
+            return true
+        }
+    }
+
+    private func add(_ name: String, to ring: any NamedRing, of count: Int) throws {
+        try ring.add(name)
+        // A ring may do its work only at the next lookup.
+        if (count + 1).nonzeroBitCount == 1 { _ = try owners(in: ring, of: 1) }
     }
 
     /// Returns the nodes that have left: the first ones, or the last if the ring can remove no others.
