@@ -54,7 +54,8 @@ extension QuietRepeat {
         let writes = shares.filter { !plan.profile.readingKinds.contains($0.kind) }
         for refused in writes where writes.count > 1 {
             let text = shares.filter { $0 != refused }.map { "\($0.kind)=\($0.weight)" }.joined(separator: ",")
-            guard let mix = try? OperationMix(parsing: text) else { preconditionFailure("the kinds were read before") }
+            // The other kinds may all have a weight of 0.
+            guard let mix = try? OperationMix(parsing: text) else { continue }
             fitted.plan.workload.mix = mix
             if objection(fitted.plan) == nil { return fitted }
         }

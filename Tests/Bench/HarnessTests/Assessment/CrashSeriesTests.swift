@@ -175,6 +175,15 @@ struct CrashSeriesTests {
         #expect(fitted.plan.workload.keyCount == (hasColdKeys ? 2_000 : trial.workload.keyCount))
     }
 
+    @Test("a series keeps the trial's load if no other write has a share")
+    func onlyWrite() throws {
+        var seen = try ObservedTrial.observations(faults: ObservedTrial.crash)
+        seen.measured.plan.workload.mix = try OperationMix(parsing: "get=0,put=100,cas=0")
+        let trial = seen.measured.plan
+        let series = try #require(QuietRepeat.ofStore(after: seen, operations: 400).last)
+        #expect(series.fitted(to: { _ in "no" }, after: trial).plan.workload == trial.workload)
+    }
+
     @Test(
         "a wrong answer is no violation once a round may have come too early",
         arguments: [(nil, true), (10, false), (30, true)] as [(UInt64?, Bool)])
