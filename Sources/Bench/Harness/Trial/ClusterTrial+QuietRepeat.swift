@@ -113,9 +113,13 @@ extension ClusterTrial {
     /// A node that a crash has left unable to run is quoted in the reason.
     private func keepEvidence(of repetition: Observations, in seen: inout Observations) {
         // A wrong answer that counts is the trial's own defect by now.
-        let isOfRepeat = seen.defect == nil && seen.quietRepeat?.gap != nil && repetition.defect?.kind != .wrongAnswer
-        seen.evidence = keepEvidence(of: isOfRepeat ? repetition : seen)
-        guard isOfRepeat, let failed = repetition.failedRestart,
+        guard seen.defect == nil, let gap = seen.quietRepeat?.gap else { return seen.evidence = keepEvidence(of: seen) }
+        seen.evidence = keepEvidence(of: repetition)
+        guard repetition.defect?.kind != .wrongAnswer else {
+            seen.evidence?.defect = Defect(.doubt, gap)
+            return
+        }
+        guard let failed = repetition.failedRestart,
             let line = seen.evidence?.lines.last(where: { $0.node == failed.node })
         else { return }
         seen.quietRepeat?.gap = "\(failed.words), after printing '\(line.text)'"

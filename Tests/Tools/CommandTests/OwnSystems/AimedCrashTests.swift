@@ -73,6 +73,7 @@ struct AimedCrashTests {
         let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
         #expect(
             reason.map { verdict.reason?.contains($0) == true } ?? verdict.isCorrect, "\(run.result.testDescription)")
+        if !hasTest { #expect(run.records.first?.evidence?.files.contains("history.tsv") == true) }
     }
 
     @Test("without the filter, a pass says that no crash was aimed", .enabled(if: Tier.isAll))
