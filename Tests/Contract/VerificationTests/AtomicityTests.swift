@@ -49,6 +49,15 @@ struct AtomicityTests {
         #expect(AtomicityChecker.check(history).counterexample?.summary.hasPrefix(start) == true)
     }
 
+    @Test("the accounts that aren't listed are counted")
+    func manyWrongAccounts() {
+        let history = BankHistory(
+            initialBalances: Array(repeating: 100, count: 12),
+            finalBalances: [60, 140] + Array(repeating: 99, count: 10),
+            transfers: [Self.transfer(1, 0, 1, 40, .committed)])
+        #expect(AtomicityChecker.check(history).counterexample?.notes.last == "  6 more accounts differ")
+    }
+
     @Test("missing money comes with an account that lacks it")
     func accountOfMissingMoney() {
         let transfers = [Self.transfer(1, 0, 1, 40, .committed)]

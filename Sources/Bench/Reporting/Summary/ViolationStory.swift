@@ -39,7 +39,7 @@ struct ViolationStory {
                 [.table(table)]
             } else {
                 example.notes.isEmpty
-                    ? [] : [.notes(example.notes.prefix(4).map { "\($0.trimmed.capitalisedSentence)." })]
+                    ? [] : [.notes(example.notes.prefix(5).map { "\($0.trimmed.capitalisedSentence)." })]
             }
         return [.sentences([headline])] + steps
     }

@@ -140,8 +140,10 @@ struct BalanceExplanation {
         let cause = missing.reduce(0, &+) == 0 ? "a whole transfer was lost, or happened without a commit" : "atomicity"
         let expected = final[account] &- missing[account]
         let summary = "\(cause): account \(account) has \(final[account]), but its transfers leave it \(expected)"
-        let notes = missing.indices.filter { missing[$0] != 0 && $0 != account }.prefix(8)
-            .map { "  account \($0) differs by \(missing[$0])" }
+        let others = missing.indices.filter { missing[$0] != 0 && $0 != account }
+        let shown = others.count > 4 ? 3 : 4
+        var notes = others.prefix(shown).map { "  account \($0) differs by \(missing[$0])" }
+        if others.count > shown { notes.append("  \(others.count - shown) more accounts differ") }
         return .violated(Counterexample(summary: summary, notes: notes))
     }
 }
