@@ -223,8 +223,9 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
             lostMember = cluster.awaitReadiness(of: members)
             return lostMember == nil ? .shown : .lacking
         }
-        let isInMemory = request.plan.setsDurability && request.plan.durability == .memory
-        if !isInMemory, cluster.crashAim?.seesDataOnDisk == true { return .shown }
+        let plan = request.plan
+        let isOnDisk = plan.setsDurability ? plan.durability != .memory : cluster.crashAim?.seesDataOnDisk == true
+        if isOnDisk { return .shown }
         cluster.wait(.seconds(2))
         return .guessed
     }

@@ -1,6 +1,7 @@
 """A primary and a backup in memory. A restarted node gets the data only after $WAY seconds, or `never`.
 
-It is sound as long as a node with the data lives. The one with a lock on a shared file leads.
+It is sound as long as a node with the data lives. The one with a lock on a shared file leads. Each lists its requests
+in a file that it never reads.
 """
 
 import fcntl
@@ -17,6 +18,7 @@ folder = Path(os.environ["DATA"])
 is_restart = (folder / "started").exists()
 (folder / "started").touch()
 peer = next(address for address in os.environ["ADDRESSES"].split(",") if address != os.environ["ADDRESS"])
+requests = (folder / "requests").open("a")
 data = {}
 one_request = threading.Lock()
 leads = threading.Event()
@@ -47,6 +49,7 @@ def join():
 
 
 def handle(key, value, _):
+    print(key, file=requests, flush=True)
     if key == "_ready":
         return (200 if has_copy.is_set() else 503, "")
     if key == "_leads":
