@@ -67,6 +67,9 @@ package final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind 
             for session in sessions { session.interrupt() }
         case .stake(let fault): for session in sessions(first: true) { session.stake(before: fault) }
         case .probeLock(let client): for session in sessions(first: true) { session.probeLock(by: client) }
+        case .gatherLocks(let count, let nanoseconds):
+            for session in sessions(first: true) { session.gatherLocks(count, within: nanoseconds) }
+        case .disperseLocks: for session in sessions(first: true) { session.disperseLocks() }
         case .testRecovery(let isWide): for session in sessions(first: true) { session.testRecovery(isWide: isWide) }
         case .startBusyHolders: for session in sessions(first: true) { session.startBusyHolders() }
         case .stopBusyHolders: for session in sessions(first: true) { session.stopBusyHolders() }

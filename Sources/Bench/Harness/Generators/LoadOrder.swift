@@ -13,6 +13,9 @@ package enum LoadOrder: Sendable, Codable {
     /// Puts the promise at stake in the fault with this position in the plan.
     case stake(before: Int)
     case probeLock(client: Int)
+    /// The next two are for a ``LockCrowd``.
+    case gatherLocks(count: Int, nanoseconds: UInt64)
+    case disperseLocks
     case testRecovery(isWide: Bool)
     case startBusyHolders
     case stopBusyHolders

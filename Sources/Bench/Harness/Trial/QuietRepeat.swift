@@ -24,6 +24,8 @@ struct QuietRepeat {
     let span: Span
     /// How long no lock is held before the first fault. A server may clear the records of released locks away by then.
     var idleNanoseconds: UInt64 = 0
+    /// The most locks that are held at the last grant before that fault, and then released; see ``LockCrowd``.
+    var crowd = 0
     /// Whether the users never wait.
     var isUnderLoad = false
     /// Whether it is the trial itself, with a longer timeout.
@@ -71,6 +73,7 @@ struct QuietRepeat {
         }
         var idle = QuietRepeat(of: trial, .eachFault)
         idle.idleNanoseconds = .seconds(3)
+        idle.crowd = Int(clamping: seen.draft.allOperations.completed)
         guard isSearch else { return needed + (trial.isDrill ? [] : [idle]) }
         return trial.seed % 8 == 0 ? needed.suffix(1) : Array(needed.prefix(1))
     }

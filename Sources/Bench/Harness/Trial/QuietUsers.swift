@@ -10,6 +10,7 @@ final class QuietUsers {
     /// How long a node that is back gets to fetch its state, once it takes connections.
     private static let rejoiningNanoseconds = UInt64.seconds(1)
     private static let longestWait = UInt64.seconds(10)
+    private static let longestGathering = UInt64.seconds(3)
     /// How long the last grant before a fault may take, and the first one after it.
     private static let grantNanoseconds = (last: UInt64.milliseconds(250), first: UInt64.seconds(5))
 
@@ -75,9 +76,21 @@ final class QuietUsers {
         wasQuiet = true
         // A counter that is only one too low gives this lock its token again.
         guard isFirst || load.status().isServing else { return }
+        let hasCrowd = isFirst && quiet.crowd > 0
+        // The first locks must still be held when their turn to be released comes.
+        let gathering = min(Self.longestGathering, quiet.plan.workload.leaseNanoseconds / 3)
+        if hasCrowd { awaitCrowd(after: .gatherLocks(count: quiet.crowd, nanoseconds: gathering)) }
         probe.insist(until: MonotonicClock.now() + max(longest, Self.grantNanoseconds.last))
+        if hasCrowd { awaitCrowd(after: .disperseLocks) }
         let idleness = interruption.patience(nanoseconds: isFirst ? quiet.idleNanoseconds : 0)
         while !idleness.isOver { Pause.milliseconds(10) }
+    }
+
+    private func awaitCrowd(after order: LoadOrder) {
+        load.ask(order, parts: 1)
+        let patience = interruption.patience(nanoseconds: Self.longestWait + quiet.plan.timeoutNanoseconds)
+        while load.status().isCrowdBusy, !patience.isOver { Pause.milliseconds(5) }
+        if load.status().isCrowdBusy { wasQuiet = false }
     }
 
     func note(_ fault: Fault?) {

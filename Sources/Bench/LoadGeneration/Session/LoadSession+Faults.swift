@@ -71,6 +71,15 @@ extension LoadSession {
 
     package func probeLock(by client: Int) { loop.perform { [self] in lockProbe?.send(by: client) } }
 
+    package func gatherLocks(_ count: Int, within nanoseconds: UInt64) {
+        loop.perform { [self] in
+            let now = MonotonicClock.now()
+            lockCrowd?.gather(count, at: now, until: now + nanoseconds)
+        }
+    }
+
+    package func disperseLocks() { loop.perform { [self] in lockCrowd?.disperse() } }
+
     private func side(ofClient client: Int) -> Int { load.recorder.availability?.side(ofClient: client) ?? 0 }
 
     func beginProbes() {

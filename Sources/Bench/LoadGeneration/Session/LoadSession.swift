@@ -32,6 +32,7 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
     var abandonedLocks: AbandonedLocks?
     /// Nil unless the trial repeats faults while no lock is held.
     var lockProbe: LockProbe?
+    var lockCrowd: LockCrowd?
     /// Nil unless all nodes are about to lose power.
     var blackout: Blackout?
     var leadUp: PowerLossLeadUp?

@@ -62,6 +62,7 @@ package struct LoadStatus: Sendable, Codable {
     package var abandonedLocks: AbandonedLockTally?
     /// See ``LockProbe/isServed``.
     package var isProbeServed: Bool?
+    package var isCrowdBusy = false
     package var divergence: String?
     package var unreadNodes: Set<Int> = []
     package var overtime: [String: OvertimeCount] = [:]
@@ -100,6 +101,7 @@ package struct LoadStatus: Sendable, Codable {
         hasLapsedStakes = hasLapsedStakes || other.hasLapsedStakes
         abandonedLocks = abandonedLocks ?? other.abandonedLocks
         isProbeServed = isProbeServed ?? other.isProbeServed
+        isCrowdBusy = isCrowdBusy || other.isCrowdBusy
         divergence = divergence ?? other.divergence
         unreadNodes.formUnion(other.unreadNodes)
         plansSecondTries = plansSecondTries || other.plansSecondTries
@@ -173,7 +175,8 @@ extension LoadSession {
             drainingUsers: drainingUsers,
             blackoutProgress: blackout?.progress, blackoutKind: blackout?.kind, blackoutWrites: blackoutWrites,
             heldAcross: stakes?.heldAcross, hasLapsedStakes: stakes?.hasLapsed == true,
-            abandonedLocks: tallyOfLeases, isProbeServed: lockProbe?.isServed, divergence: divergence,
+            abandonedLocks: tallyOfLeases, isProbeServed: lockProbe?.isServed,
+            isCrowdBusy: lockCrowd?.isBusy == true, divergence: divergence,
             unreadNodes: unreadNodes,
             overtime: recorder.overtime ?? [:],
             isServing: recorder.availability?.isServing == true,

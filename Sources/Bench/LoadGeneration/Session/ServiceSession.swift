@@ -146,7 +146,10 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
             session.lateRelease = side?.makeLateRelease()
             session.pausedHolders = side?.makePausedHolders()
         }
-        if plan.isQuietRepeat { session.lockProbe = side?.makeLockProbe() }
+        if plan.isQuietRepeat {
+            session.lockProbe = side?.makeLockProbe()
+            session.lockCrowd = side?.makeLockCrowd()
+        }
         if isThreatened { session.stakes = side?.makeStakes(promise: promise) }
         if plan.abandonsLocks { session.abandonedLocks = side?.makeAbandonedLocks(promise: promise) }
         session.leadUp = PowerLossLeadUp(plan)

@@ -100,6 +100,13 @@ final class SideRequests<ProvidedService: Service> {
         return LockProbe(lockRequests(from: source))
     }
 
+    /// Nil if the service has no locks.
+    @inline(never) @_semantics("optimize.sil.specialize.generic.never")
+    func makeLockCrowd() -> LockCrowd? {
+        guard let source = ProvidedService.Source.self as? any LockStakingSource.Type else { return nil }
+        return LockCrowd(lockRequests(from: source))
+    }
+
     /// Nil unless the service has locks that end with their leases, or a cut may make a user's library lose one.
     @inline(never) @_semantics("optimize.sil.specialize.generic.never")
     func makeAbandonedLocks(promise: any ServicePromise) -> AbandonedLocks? {

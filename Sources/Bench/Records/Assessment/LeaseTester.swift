@@ -23,6 +23,7 @@ extension PlannedTrial {
     package static let firstPausedUser = 131_072
     package static let firstIdleUser = 196_608
     package static let firstFailingRival = 229_376
+    package static let firstCrowdUser = 245_760
 
     /// The owner's number of one of a client's further users. The users of the load and of scripts have the lower ones.
     package func owner(ofFurtherUser user: Int, client: Int) -> Int { (inFlight + 1 + user) * clients + client }
@@ -33,7 +34,7 @@ extension PlannedTrial {
     /// Nil for all other users.
     package func leaseTester(owner: Int) -> LeaseTester? {
         switch furtherUser(owner: owner) {
-        case ..<Self.standingRivals.lowerBound: nil
+        case ..<Self.standingRivals.lowerBound, Self.firstCrowdUser...: nil
         case let user where Self.standingRivals.contains(user): .standingRival(user - Self.standingRivals.lowerBound)
         case let user where user < Self.firstAbandoningUser: .racing(user - Self.firstRacingUser)
         case ..<Self.firstBusyUser: .abandoning

@@ -40,7 +40,7 @@ struct QuietRepeatTests {
         seen.load?.abandonedLocks = AbandonedLockTally(early: 4, late: 1, freed: 5, contested: 5)
         let kinds = { QuietRepeat.all(after: seen, isSearch: false).map(\.plan.hasBusyHolders) }
         #expect(kinds() == [false, false, false, true, true, true])
-        #expect(QuietRepeat.all(after: seen, isSearch: false).count { $0.idleNanoseconds > 0 } == 1)
+        #expect(QuietRepeat.all(after: seen, isSearch: false).count { $0.idleNanoseconds > 0 && $0.crowd > 0 } == 1)
         seen.history?.verdicts.removeLast()
         #expect(kinds() == [true, true, true])
     }
