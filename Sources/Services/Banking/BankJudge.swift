@@ -324,7 +324,8 @@ public struct BankJudge: HistoryJudge {
             funds.doubtOfRelays = refusals.secondTries.doubtOfRelays(under: promise)
         }
         let ofOverdrafts = funds.verdict(
-            final: self.final, late: refusals.secondTries.overdraft, trustsAnswers: atomicVerdict.isCorrect)
+            final: self.final, after: atomic.transfers, late: refusals.secondTries.overdraft,
+            trustsAnswers: atomicVerdict.isCorrect)
         if isShared, atomicVerdict.isViolated {
             atomicVerdict = atomicVerdict.adding("another user of the accounts could cause this too")
         }

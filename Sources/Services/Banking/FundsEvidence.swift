@@ -88,12 +88,20 @@ struct FundsEvidence: Sendable {
         floors == nil ? nil : "a saga can overdraw an account for a moment without any client seeing it"
     }
 
+    /// The last transfers that may have changed a balance.
+    private static func lastEvents(of account: Int, in transfers: [TransferRecord]) -> [Counterexample.Event] {
+        let own = transfers.filter { $0.outcome != .aborted && [$0.from, $0.to].contains(UInt32(account)) }
+        return own.suffix(4).map(\.event)
+    }
+
     /// The verdict on `no-overdraft`; nil if the run hasn't tested it.
     ///
     /// - Parameters:
     ///   - late: an overdraft by the ``SecondTries``.
     ///   - trustsAnswers: whether the final balances agree with the answers, on which the ceilings rest.
-    func verdict(final: [Int64?], late: Counterexample?, trustsAnswers: Bool) -> JudgedProperty? {
+    func verdict(final: [Int64?], after transfers: [TransferRecord], late: Counterexample?, trustsAnswers: Bool)
+        -> JudgedProperty?
+    {
         let overdrawn = final.indices.filter { final[$0] ?? 0 < debts[$0, default: 0] }
         let verdict: Verdict
         if let transfer = firstPaid {
@@ -101,7 +109,8 @@ struct FundsEvidence: Sendable {
                 "overdraft: account \(transfer.from) paid \(transfer.amount), and the bank has \(total) in all"
             verdict = .violated(Counterexample(summary: summary, events: [transfer.event.asOffender]))
         } else if let account = overdrawn.first {
-            verdict = .violated(Counterexample(summary: "overdraft: account \(account) ends at \(final[account] ?? 0)"))
+            let summary = "overdraft: account \(account) ends at \(final[account] ?? 0)"
+            verdict = .violated(Counterexample(summary: summary, events: Self.lastEvents(of: account, in: transfers)))
         } else if let late {
             verdict = .violated(late)
         } else if trustsAnswers, let covered = ceilings.overdraft {

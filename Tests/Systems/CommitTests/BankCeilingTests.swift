@@ -69,7 +69,7 @@ struct BankCeilingTests {
         #expect(funds.gap == nil)
         pay(20, from: 1, .indeterminate, at: 3)
         pay(20, from: 0, .committed, at: 60)
-        #expect(funds.verdict(final: [0, 100], late: nil, trustsAnswers: true)?.verdict.word == expected)
+        #expect(funds.verdict(final: [0, 100], after: [], late: nil, trustsAnswers: true)?.verdict.word == expected)
         #expect(funds.gap?.contains("without a definite answer") == true)
     }
 
@@ -86,7 +86,7 @@ struct BankCeilingTests {
             transfer(from: 1, .aborted, 0..<9), transfer(from: 0, .committed, 1..<2),
             transfer(from: 1, .committed, 7..<8),
         ])
-        let found = funds.verdict(final: [0, 100], late: nil, trustsAnswers: true)
+        let found = funds.verdict(final: [0, 100], after: [], late: nil, trustsAnswers: true)
         #expect(found?.verdict.word == (isForeign ? "unknown" : nil))
     }
 }

@@ -75,6 +75,16 @@ struct BankEvidenceTests {
         #expect(Self.words(draining.end([-100, 2_100])).last == "no-overdraft violated")
     }
 
+    @Test("an account that ends below zero comes with its last payments")
+    func lastPayments() throws {
+        var history = try History()
+        history.pay(1_000)
+        history.pay(1, .aborted(.lockConflict))
+        history.pay(1_000)
+        let example = history.end([-1_000, 3_000]).compactMap(\.verdict.counterexample).first
+        #expect(example?.summary == "overdraft: account 0 ends at -1000" && example?.events.count == 2)
+    }
+
     @Test("a run in which nothing was done, or everything aborted, has no verdict")
     func vacuous() throws {
         var idle = try History(mix: "audit")
