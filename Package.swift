@@ -509,7 +509,7 @@ let package = Package(
                 "first_screen.py", "Lies/products", "Lies/small_bank.py", "OwnSystems/replicas.py",
                 "OwnSystems/steps.py", "OwnSystems/fallback.py", "OwnSystems/store.py", "OwnSystems/dirty.py",
                 "OwnSystems/durable.py", "OwnSystems/standby.py", "OwnSystems/rare_syncs.py",
-                "OwnSystems/batches.py", "OwnSystems/rejoining.py",
+                "OwnSystems/batches.py", "OwnSystems/rejoining.py", "OwnSystems/recovering.py",
                 "OwnSystems/forwarder.py", "OwnSystems/one_log.py", "OwnSystems/shared_log.py",
                 "OwnSystems/bank_adapter.py", "OwnSystems/renewing_adapter.py", "OwnSystems/small_adapter.py",
                 "OwnSystems/compacting.py",

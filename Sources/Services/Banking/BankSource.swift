@@ -29,12 +29,15 @@ public struct BankSource: OperationSource {
     private var keys: KeySampler
     private var random: SeededGenerator
     private var nextID: UInt64
+    private var spender: Spender?
 
     /// The source of one user; a bank has at least two accounts.
     ///
     /// - Precondition: the key distribution is valid, which the plan has checked.
     public init(user: Int, users: Int, options: WorkloadOptions) {
-        customers = Self.customers(options) - Self.quietAccounts(options).count
+        let quiet = Self.quietAccounts(options).lowerBound
+        customers = quiet - (options.spentAccounts ?? 0)
+        spender = Spender(user: user, users: users, accounts: customers..<quiet)
         kinds = Self.kinds(options)
         do {
             keys = try KeySampler(options.keys, keyCount: customers, clientIndex: user, clientCount: users)
@@ -93,6 +96,10 @@ public struct BankSource: OperationSource {
 
     /// The next operation.
     public mutating func next() -> BankOperation {
+        if let payment = spender?.nextPayment(id: nextID + 1) {
+            nextID += 1
+            return .transfer(id: nextID, from: UInt32(payment.from), to: UInt32(payment.to), amount: payment.amount)
+        }
         let kind = kinds[options.mix.next(&random)]
         if kind == .audit { return .audit }
         let from = keys.next(&random)
@@ -132,7 +139,10 @@ public struct BankSource: OperationSource {
     /// Returns nil, because a transfer is a single transaction.
     public mutating func followUp(
         _ operation: BankOperation, _ completion: Completion<BankResult>
-    ) -> (operation: BankOperation, delayNanoseconds: UInt64)? { nil }
+    ) -> (operation: BankOperation, delayNanoseconds: UInt64)? {
+        if case .transfer(let id, _, _, _, _) = operation { spender?.note(completion, of: id) }
+        return nil
+    }
 
     /// Opens all accounts in one transaction. Servers that others have used may have other balances and further
     /// accounts, so these are read.

@@ -7,13 +7,15 @@ extension QuietRepeat {
     private static let enoughFaults = 8
 
     /// Each crash leaves transfers in doubt. The final balances tell them apart only if few share an account.
-    private static let accounts = (busy: 1_024, quiet: 64)
+    private static let accounts = (busy: 1_024, spent: 208, quiet: 64)
 
     /// - Parameter isBank: see ``ServiceFacts/hasSummedWrites``.
     static func ofTransfers(after seen: Observations, isBank: Bool = false) -> [QuietRepeat] {
         let trial = seen.measured.plan
-        // Further losses of power follow anyway, and a command may not work twice.
-        guard trial.family == .commit, !trial.losesPower, !trial.hasCommands, trial.isSteadyLoad else { return [] }
+        // A command may not work twice.
+        guard trial.family == .commit, !trial.hasCommands, trial.isSteadyLoad else { return [] }
+        // Further losses of power follow anyway, but no user empties an account in them.
+        guard isBank || !trial.losesPower else { return [] }
         guard seen.load?.isShortOfNodes == false, trial.faults.last?.form?.isEnding == true else { return [] }
         let moments = Set(trial.faults.filter(\.threatensState).map(\.afterNanoseconds))
         guard moments.count < enoughFaults || trial.faults.contains(where: { $0.form?.isPlainKill == true }) else {
@@ -27,7 +29,9 @@ extension QuietRepeat {
         if isBank {
             let busy = max(trial.workload.keyCount, accounts.busy)
             loaded.plan.workload.keyCount = busy
-            loaded.plan.workload.quietAccounts = busy..<busy + accounts.quiet
+            let quiet = busy + accounts.spent
+            loaded.plan.workload.spentAccounts = accounts.spent
+            loaded.plan.workload.quietAccounts = quiet..<quiet + accounts.quiet
         }
         return [loaded.repeating(loaded.plan.faults)]
     }

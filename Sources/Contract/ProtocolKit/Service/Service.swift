@@ -118,6 +118,8 @@ public struct WorkloadOptions: Sendable, Hashable, Codable {
     ///
     /// It is nil if none are needed, and empty if there is no room for them.
     package var quietAccounts: Range<Int>?
+    /// The number of a bank's accounts, just before those, that some users empty again and again; nil if none do.
+    package var spentAccounts: Int?
 
     /// Creates a load.
     public init(

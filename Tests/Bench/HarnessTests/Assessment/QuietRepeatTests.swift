@@ -88,7 +88,7 @@ struct QuietRepeatTests {
         "a bank gets a series of the faults that end, under its own load",
         arguments: [
             ("1s kill 0; 2s restart 0", [48]), ("1s partition 0|1; 9s heal", [6]), ("1s kill 0", []),
-            ("1s power-off 0; 2s restart 0", []),
+            ("1s power-off 0; 2s restart 0", [48]),
         ])
     func bank(planned: String, counts: [Int]) throws {
         var seen = try fencedLock()
@@ -96,7 +96,7 @@ struct QuietRepeatTests {
         seen.measured.plan.arrival = .constant(perSecond: 100)
         seen.measured.plan.faults = try faults(planned)
         let repeats = QuietRepeat.ofTransfers(after: seen, isBank: true)
-        #expect(repeats.allSatisfy { $0.plan.workload.quietAccounts == 1_024..<1_088 })
+        #expect(repeats.allSatisfy { $0.plan.workload.quietAccounts == 1_232..<1_296 })
         #expect(repeats.map(\.plan.faults.count) == counts)
         #expect(repeats.first?.plan.crashSeries?.leastRounds == (counts == [48] ? 8 : nil))
         #expect(repeats.allSatisfy { $0.isUnderLoad && $0.plan.arrival == seen.measured.plan.arrival })

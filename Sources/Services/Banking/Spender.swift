@@ -1,0 +1,74 @@
+import ProtocolKit
+
+/// A user whose two accounts take turns to pay each other all that they have.
+///
+/// A recovery may forget that a prepared transfer has reserved its money. So a payment without an answer is sent again
+/// at once. If both commit, the payer ends below zero, because the user then moves on to two fresh accounts.
+struct Spender: Sendable {
+    struct Payment: Equatable {
+        let from: Int
+        let to: Int
+        let amount: Int64
+    }
+
+    private static let usersPerSpender = 4
+    private static let mostSpenders = 4
+    /// The final balances must tell which of them have committed.
+    private static let mostDoubts = 4
+    /// So many aborts before the first commit mean that the bank limits the size of a transfer.
+    private static let abortsAtLimit = 3
+
+    /// It uses the first two.
+    private var accounts: Range<Int>
+    private var balanceOfFirst = BankSource.openingBalance
+    private var doubts = 0
+    private var aborts = 0
+    private var hasCommitted = false
+    private var largestAmount = Int64.max
+    private var underWay: (id: UInt64, payment: Payment)?
+
+    /// Nil for the users that make the usual load.
+    init?(user: Int, users: Int, accounts all: Range<Int>) {
+        let spenders = min(Self.mostSpenders, max(users / Self.usersPerSpender, min(1, users - 1)))
+        guard user < spenders, !all.isEmpty else { return nil }
+        let count = all.count / spenders
+        accounts = all.dropFirst(user * count).prefix(count)
+    }
+
+    /// Nil once it has used all its accounts.
+    mutating func nextPayment(id: UInt64) -> Payment? {
+        // Another attempt's answer may have ended the operation.
+        if let lost = underWay { note(.indeterminate(.timedOut), of: lost.id) }
+        guard accounts.count >= 2 else { return nil }
+        let (first, second) = (accounts.lowerBound, accounts.lowerBound + 1)
+        let payment =
+            balanceOfFirst > 0
+            ? Payment(from: first, to: second, amount: min(balanceOfFirst, largestAmount))
+            : Payment(from: second, to: first, amount: min(2 * BankSource.openingBalance, largestAmount))
+        underWay = (id, payment)
+        return payment
+    }
+
+    mutating func note(_ completion: Completion<BankResult>, of id: UInt64) {
+        guard underWay?.id == id, let payment = underWay.take()?.payment else { return }
+        switch completion {
+        case .answered(.committed) where doubts > 0, .answered(.aborted(.insufficientFunds)) where doubts > 0: moveOn()
+        case .answered(.committed):
+            hasCommitted = true
+            balanceOfFirst += payment.from == accounts.lowerBound ? -payment.amount : payment.amount
+        case .answered(.aborted):
+            aborts += 1
+            if aborts == Self.abortsAtLimit, !hasCommitted { largestAmount = BankSource.largestAmount }
+        case .answered(.values), .indeterminate:
+            doubts += 1
+            if doubts == Self.mostDoubts { moveOn() }
+        case .failed: break
+        }
+    }
+
+    private mutating func moveOn() {
+        accounts = accounts.dropFirst(2)
+        balanceOfFirst = BankSource.openingBalance
+        doubts = 0
+    }
+}

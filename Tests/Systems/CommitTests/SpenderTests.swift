@@ -1,0 +1,56 @@
+import ProtocolKit
+import Testing
+import Workload
+
+@testable import Banking
+
+@Suite("A user who empties accounts")
+struct SpenderTests {
+    private static let answers: [Character: Completion<BankResult>] = [
+        "c": .answered(.committed), "f": .answered(.aborted(.insufficientFunds)),
+        "a": .answered(.aborted(.lockConflict)), "?": .indeterminate(.disconnected), "-": .failed(.rejected),
+    ]
+
+    private func source(user: Int, users: Int) throws -> BankSource {
+        var options = WorkloadOptions(mix: try OperationMix(parsing: "transfer"), keyCount: 10)
+        options.spentAccounts = 16
+        options.quietAccounts = 26..<30
+        return BankSource(user: user, users: users, options: options)
+    }
+
+    @Test(
+        "a payment without an answer comes again, and then its payer gets no more money",
+        arguments: [
+            ("ccc", "10:1000 11:2000 10:2000"), ("c?-acc", "10:1000 11:2000 11:2000 11:2000 11:2000 12:1000"),
+            ("?fc", "10:1000 10:1000 12:1000"), ("????c", "10:1000 10:1000 10:1000 10:1000 12:1000"),
+            ("aaacc", "10:1000 10:1000 10:1000 10:100 10:100"), ("cfffc", "10:1000 11:2000 11:2000 11:2000 11:2000"),
+        ])
+    func payments(answers: String, expected: String) throws {
+        var source = try source(user: 0, users: 16)
+        var ids: Set<UInt64> = []
+        var payments: [String] = []
+        for answer in answers {
+            let operation = source.next()
+            guard case .transfer(let id, let from, _, _, let amount) = operation else { continue }
+            ids.insert(id)
+            payments.append("\(from):\(amount)")
+            _ = source.followUp(operation, try #require(Self.answers[answer]))
+        }
+        #expect(payments.joined(separator: " ") == expected)
+        #expect(ids.count == answers.count)
+    }
+
+    @Test("each has accounts of its own, and some users make the usual load", arguments: [(1, 0), (2, 1), (64, 4)])
+    func accounts(users: Int, spenders: Int) throws {
+        var users = try (0..<users).map { try source(user: $0, users: users) }
+        var owners: [UInt32: Set<Int>] = [:]
+        for user in users.indices {
+            // Without answers, a spender soon has no accounts left.
+            for case .transfer(_, let from, let to, _, _) in (0..<100).map({ _ in users[user].next() }) {
+                for account in [from, to] where account >= 10 { owners[account, default: []].insert(user) }
+            }
+        }
+        #expect(owners.keys.sorted() == (spenders == 0 ? [] : Array(10..<26)))
+        #expect(Set(owners.values) == Set((0..<spenders).map { [$0] }))
+    }
+}

@@ -1,0 +1,131 @@
+"""A lock server or a bank with a log, whose recovery may forget something. $WAY is one of:
+
+- counting: a lock server whose snapshots have the held locks and its counter of tokens. It is sound.
+- deriving: it takes its counter from the snapshot's held locks.
+- reserving: a bank that logs a transfer, and moves its money a moment later. It is sound.
+- forgetting: after a restart, the transfers that are still to be finished reserve no money.
+"""
+
+import json
+import os
+import threading
+import time
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+
+way = os.environ["WAY"]
+folder = Path(os.environ["DATA"])
+one_request = threading.Lock()
+state = {"changes": 0, "counter": 0, "locks": {}, "balances": {}, "unfinished": {}}
+forgotten = set()
+
+
+def apply(kind, name, value):
+    state["changes"] += 1
+    if kind == "grant":
+        state["locks"][name] = value
+        state["counter"] = value["token"]
+    elif kind == "release":
+        del state["locks"][name]
+    elif kind == "open":
+        state["balances"].setdefault(name, value)
+    elif kind == "begin":
+        state["unfinished"][name] = value
+    else:
+        transfer = state["unfinished"].pop(name)
+        state["balances"][str(transfer["from"])] -= transfer["amount"]
+        state["balances"][str(transfer["to"])] += transfer["amount"]
+
+
+def change(kind, name, value=None):
+    log.write(json.dumps([state["changes"], kind, name, value]) + "\n")
+    apply(kind, name, value)
+    if way in ("counting", "deriving") and state["changes"] % 200 == 0:
+        (folder / "new").write_text(json.dumps(state))
+        (folder / "new").rename(folder / "snapshot")
+
+
+def recover():
+    if (folder / "snapshot").exists():
+        state.update(json.loads((folder / "snapshot").read_text()))
+    if way == "deriving":
+        state["counter"] = max((hold["token"] for hold in state["locks"].values()), default=0)
+    for number, *record in map(json.loads, (folder / "log").read_text().splitlines()):
+        if number == state["changes"]:
+            apply(*record)
+    if way == "forgetting":
+        forgotten.update(state["unfinished"])
+    for name in list(state["unfinished"]):
+        threading.Thread(target=finish, args=(name, 0.5)).start()
+
+
+def lock(name, owner, lease):
+    hold = state["locks"].get(name)
+    is_held = hold is not None and hold["end"] > time.time()
+    if lease == 0 and is_held and hold["owner"] == owner:
+        change("release", name)
+        return 200, {}
+    if lease == 0 or is_held:
+        return 409, {}
+    change("grant", name, {"owner": owner, "token": state["counter"] + 1, "end": time.time() + lease / 1000})
+    return 200, {"token": state["counter"]}
+
+
+def finish(name, delay):
+    time.sleep(delay)
+    with one_request:
+        change("finish", name)
+
+
+def transfer(request):
+    with one_request:
+        rivals = [other for name, other in state["unfinished"].items() if name not in forgotten]
+        reserved = sum(other["amount"] for other in rivals if other["from"] == request["from"])
+        if state["balances"][str(request["from"])] - reserved < request["amount"]:
+            return {"type": "error", "code": 22}
+        change("begin", request["id"], request)
+    finish(request["id"], 0.001)
+    return {}
+
+
+def serve_bank(request):
+    accounts = [str(request["first"] + place) for place in range(request.get("count", 0))]
+    if request["type"] == "open":
+        for account in accounts:
+            change("open", account, request["balance"])
+        return {}
+    if request["type"] == "audit":
+        return {"total": sum(state["balances"].values())}
+    if state["unfinished"]:
+        return {"type": "error", "code": 11}
+    return {"balances": [state["balances"][account] for account in accounts]}
+
+
+class Handler(BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    wbufsize = -1
+
+    def do_PUT(self):
+        body = self.rfile.read(int(self.headers["Content-Length"])).decode()
+        request = json.loads(body) if self.path == "/bank" else None
+        if request and request["type"] == "transfer":
+            return self.answer(200, transfer(request))
+        with one_request:
+            if request:
+                return self.answer(200, serve_bank(request))
+            owner, lease = body.split()
+            self.answer(*lock(self.path, owner, int(lease)))
+
+    def answer(self, status, result):
+        body = json.dumps(result).encode()
+        self.send_response_only(status)
+        self.send_header("Content-Length", len(body))
+        self.end_headers()
+        self.wfile.write(body)
+        self.wfile.flush()
+
+
+log = (folder / "log").open("a", buffering=1)
+recover()
+ThreadingHTTPServer.request_queue_size = 256
+ThreadingHTTPServer((os.environ["HOST"], int(os.environ["PORT"])), Handler).serve_forever()
