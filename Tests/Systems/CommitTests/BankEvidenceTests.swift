@@ -110,6 +110,28 @@ struct BankEvidenceTests {
         #expect(verdicts.map(\.verdict.word) == (isRead ? ["correct", "correct"] : ["unknown", "unknown"]))
     }
 
+    @Test("a long chain of unanswered transfers is explained account by account", arguments: [Int64(0), 1])
+    func chain(error: Int64) {
+        var random = SeededGenerator(seed: 1)
+        var final = [Int64](repeating: 1_000, count: 101)
+        let transfers = (UInt32(0)..<301).map { number in
+            let (from, amount) = (number / 3 % 100, Int64(1 + random.below(100)))
+            if number == 300 || random.chance(0.5) {
+                final[Int(from)] -= amount
+                final[Int(from) + 1] += amount
+            }
+            return TransferRecord(
+                transaction: UInt64(number), from: from, to: from + 1, amount: amount,
+                outcome: number == 300 ? .committed : .indeterminate, client: 0, invokedNanoseconds: 0,
+                returnedNanoseconds: .max)
+        }
+        final[30] -= error
+        final[70] += error
+        let history = BankHistory(
+            initialBalances: Array(repeating: 1_000, count: 101), finalBalances: final, transfers: transfers)
+        #expect(AtomicityChecker.check(history).word == (error == 0 ? "correct" : "violated"))
+    }
+
     @Test("unanswered transfers that share no account are explained group by group", arguments: [Int64(0), 1])
     func groups(error: Int64) {
         // Thirty pairs of accounts, each with two unanswered transfers, of which the first has happened.

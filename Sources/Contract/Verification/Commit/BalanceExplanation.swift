@@ -1,7 +1,7 @@
 /// Checks that the final balances equal the initial balances plus the transfers that took effect.
 ///
-/// Indeterminate transfers are resolved one by one. If only one of them touches an account, the balance shows whether
-/// it took effect, which may in turn resolve its other accounts. The remainder falls into groups that share no account.
+/// Indeterminate transfers are resolved one by one. If few of them touch an account, its balance mostly shows which
+/// took effect, which may in turn resolve their other accounts. The remainder falls into groups that share no account.
 /// Each is a subset-sum problem: a small one is solved by search. A large one has so many subsets that they would
 /// explain almost any balances, so it gives an unknown verdict.
 struct BalanceExplanation {
@@ -13,6 +13,8 @@ struct BalanceExplanation {
     /// For each account the indices in `open` that touch it and are not settled.
     private var touching: [[Int]]
     private static let largestTrial = 20
+    /// The most open transfers of one account that its balance alone may resolve.
+    private static let mostOfAccount = 8
     private let deadline: ContinuousClock.Instant?
     private var trials = 0
 
@@ -62,15 +64,15 @@ struct BalanceExplanation {
                 }
             } else if touching[account].count == 1 {
                 let index = touching[account][0]
-                let transfer = open[index]
-                var effect: Int64 = 0
-                transfer.forEachChange { if $0 == account { effect &+= $1 } }
+                let effect = effect(of: index, on: account)
                 // If neither outcome fits, the violation names the smaller difference.
-                if (missing[account] &- effect).magnitude < missing[account].magnitude { apply(transfer) }
-                transfer.forEachChange { end, _ in
-                    touching[end].removeAll { $0 == index }
-                    queue.append(end)
+                resolve(index, tookEffect: (missing[account] &- effect).magnitude < missing[account].magnitude, &queue)
+            } else if touching[account].count <= Self.mostOfAccount {
+                guard let fates = forcedFates(at: account) else {
+                    verdict = unexplained(account)
+                    return
                 }
+                for (index, tookEffect) in fates { resolve(index, tookEffect: tookEffect, &queue) }
             }
         }
         var isGrouped = Array(repeating: false, count: open.count)
@@ -78,6 +80,36 @@ struct BalanceExplanation {
             verdict = verdict.combined(with: explain(group(around: account, &isGrouped)))
             if verdict.isViolated { return }
         }
+    }
+
+    private func effect(of index: Int, on account: Int) -> Int64 {
+        var effect: Int64 = 0
+        open[index].forEachChange { if $0 == account { effect &+= $1 } }
+        return effect
+    }
+
+    private mutating func resolve(_ index: Int, tookEffect: Bool, _ queue: inout [Int]) {
+        if tookEffect { apply(open[index]) }
+        open[index].forEachChange { account, _ in
+            touching[account].removeAll { $0 == index }
+            queue.append(account)
+        }
+    }
+
+    /// The open transfers of an account on which all explanations of its balance agree; nil if there is no explanation.
+    private func forcedFates(at account: Int) -> [(index: Int, tookEffect: Bool)]? {
+        // A payout may have its payer among its payees.
+        let own = Set(touching[account]).sorted()
+        // Bit n of a position says whether its sum includes transfer n.
+        var sums: [Int64] = [0]
+        for index in own {
+            let effect = effect(of: index, on: account)
+            sums += sums.map { $0 &+ effect }
+        }
+        let fitting = sums.indices.filter { sums[$0] == missing[account] }
+        guard let first = fitting.first else { return nil }
+        let disputed = fitting.reduce(0) { $0 | ($1 ^ first) }
+        return own.indices.filter { disputed >> $0 & 1 == 0 }.map { (own[$0], first >> $0 & 1 == 1) }
     }
 
     /// The open transfers that are connected with an account, nearest first.
@@ -139,8 +171,11 @@ struct BalanceExplanation {
         // Only a transfer that is half done changes the total.
         let cause = missing.reduce(0, &+) == 0 ? "a whole transfer was lost, or happened without a commit" : "atomicity"
         let expected = final[account] &- missing[account]
-        let summary = "\(cause): account \(account) has \(final[account]), but its transfers leave it \(expected)"
-        let others = missing.indices.filter { missing[$0] != 0 && $0 != account }
+        var summary = "\(cause): account \(account) has \(final[account]), but its transfers leave it \(expected)"
+        if touching[account].count > 1 {
+            summary += ", and the \(touching[account].count) without an answer don't explain that"
+        }
+        let others = missing.indices.filter { missing[$0] != 0 && $0 != account && touching[$0].isEmpty }
         let shown = others.count > 4 ? 3 : 4
         var notes = others.prefix(shown).map { "  account \($0) differs by \(missing[$0])" }
         if others.count > shown { notes.append("  \(others.count - shown) more accounts differ") }
