@@ -36,19 +36,3 @@ extension QuietRepeat {
         return [loaded.repeating(loaded.plan.faults)]
     }
 }
-
-extension Observations {
-    /// Takes over what the judge has left undecided in a repeat under load.
-    ///
-    /// Money that can't be spent undoes the pass. Other doubts don't, since so many faults leave more transfers
-    /// without an answer than a sound bank's balances can settle.
-    mutating func add(doubtsOfLoadedRepeat other: Observations) {
-        guard quietRepeat?.gap == nil, let verdicts = other.history?.verdicts else { return }
-        let doubts = verdicts.filter { !$0.verdict.isCorrect && !$0.verdict.isViolated }
-        if let refusals = doubts.first(where: { $0.property == "true-refusals" }) {
-            quietRepeat?.gap = refusals.verdict.reason
-        } else if let doubt = doubts.first, let reason = doubt.verdict.reason {
-            note(untested: "\(doubt.property) under repeated faults, because \(reason)")
-        }
-    }
-}

@@ -66,6 +66,12 @@ extension Observations {
                 + "let 'ready' in the file test that")
     }
 
+    /// What the judge has left undecided in a repeat under load undoes the pass.
+    package mutating func add(doubtsOfLoadedRepeat other: Observations) {
+        guard quietRepeat?.gap == nil, quietRepeat?.isCause == false else { return }
+        quietRepeat?.gap = other.history?.verdicts.lazy.compactMap(\.verdict.reason).first
+    }
+
     /// The same for the trial itself with a longer timeout.
     ///
     /// Its clients wait so long that they may miss a fault, or the return of service. That leaves the trial's own pass

@@ -103,7 +103,7 @@ struct QuietRepeatTests {
     }
 
     @Test(
-        "money that is stuck in the repeat undoes a pass, and transfers in doubt only qualify it",
+        "any doubt in a repeat under load undoes a pass",
         arguments: ["true-refusals", "atomic"])
     func doubtOfBank(property: String) throws {
         var seen = try fencedLock()
@@ -111,10 +111,7 @@ struct QuietRepeatTests {
         other.history?.verdicts = [JudgedProperty(property: property, verdict: .unknown(reason: "why"), basis: "")]
         seen.quietRepeat = QuietObservation(gap: nil)
         seen.add(doubtsOfLoadedRepeat: other)
-        let record = Assessment.record(of: seen)
-        #expect(record.verdict.isCorrect == (property == "atomic"))
-        #expect(
-            record.verdict.reason?.hasSuffix("why") ?? (record.untested == "atomic under repeated faults, because why"))
+        #expect(Assessment.record(of: seen).verdict.reason?.hasSuffix("why") == true)
     }
 
     @Test("a pass names everything that it leaves out")
