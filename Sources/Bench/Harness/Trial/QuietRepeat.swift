@@ -60,8 +60,21 @@ struct QuietRepeat {
         for place in repeats.indices {
             repeats[place].plan.crashSeries?.operationsOfWindow = operations
             repeats[place].plan.crashSeries?.areTakeoversTested = !takeovers.isEmpty
+            repeats[place].plan.crashSeries?.haveAllNodesDied = haveAllNodesDied(in: seen)
         }
         return record.verdict.isCorrect ? repeats : []
+    }
+
+    private static func haveAllNodesDied(in seen: Observations) -> Bool {
+        var down: Set<NodeID> = []
+        for fault in seen.faults.compactMap(\.form) {
+            if let node = fault.killedNode { down.insert(node) }
+            if fault.isRestart {
+                if down.count == seen.measured.plan.nodes { return true }
+                down.subtract(fault.nodes)
+            }
+        }
+        return false
     }
 
     private static func ofCounter(after seen: Observations, isSearch: Bool) -> [QuietRepeat] {

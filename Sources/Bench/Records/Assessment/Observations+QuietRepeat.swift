@@ -55,7 +55,8 @@ extension Observations {
         let events = example?.unit == nil ? example?.events : nil
         let moment = events?.map { $0.endNanoseconds ?? $0.startNanoseconds }.max() ?? .max
         let finding = taken.quietRepeat?.isCause == true ? "an answer was wrong" : taken.quietRepeat?.gap
-        guard let time, moment > time, let finding else {
+        let hasOwnReason = other.failedRestart != nil && taken.quietRepeat?.isCause != true
+        guard let time, moment > time, let finding, !hasOwnReason else {
             self = taken
             return
         }
@@ -63,7 +64,7 @@ extension Observations {
         quietRepeat = QuietObservation(
             faults: taken.quietRepeat?.faults ?? [],
             gap: "\(finding). A kill may have come before a restarted node had its data again; "
-                + "let 'ready' in the file test that")
+                + "let 'ready' in the file test that, or state its 'durability'")
     }
 
     /// What the judge has left undecided in a repeat under load undoes the pass.

@@ -34,6 +34,8 @@ package struct CrashSeries: Sendable, Hashable {
     package var operationsOfWindow: UInt64 = 0
     /// Whether the trial has a series for takeovers.
     package var areTakeoversTested = false
+    /// Whether the trial has passed with all nodes down at once. It then needs no node's memory.
+    package var haveAllNodesDied = false
 
     package init(faultsPerRound: Int, leastRounds: Int, focus: Focus = .all) {
         self.faultsPerRound = faultsPerRound
@@ -44,7 +46,7 @@ package struct CrashSeries: Sendable, Hashable {
 
 /// What is known about restarted nodes before a further round of a ``CrashSeries``.
 package enum Readiness: Sendable {
-    /// They have passed the user's test, or keep their data on disk.
+    /// They have passed the user's test, or are known to keep their data on disk.
     case shown
     /// They have only had some time.
     case guessed

@@ -17,8 +17,8 @@ final class CrashAim: CallWatcher {
         /// The answers to clients since it was armed, or since it has let rare work pass.
         var answers: UInt64 = 0
         var latestSpared: UInt64 = 0
-        /// Those of all members. Mere writes may go to a log of requests, which no recovery reads.
-        var syncs = 0
+        /// The writes of all members to other files than their output.
+        var fileWrites = 0
         /// The step of a send, by its socket. Finding that out takes longer than the send.
         var sends: [String: StepGaps.Step?] = [:]
         var held: (call: HeldCall, target: CrashTarget)?
@@ -31,7 +31,7 @@ final class CrashAim: CallWatcher {
     /// The filter slows a member down, so rare work gets this much more time if the member has done too little.
     private static let extraNanoseconds = UInt64.seconds(20)
     /// A member without data on disk may still note its role or its peers there.
-    private static let syncsOfData = 50
+    private static let writesOfData = 50
     private static let mostSockets = 4_096
     /// How long a start may take, and how long its work may go on when the member takes connections.
     private static let recoveryNanoseconds = (closed: UInt64.seconds(10), open: UInt64.milliseconds(300))
@@ -157,7 +157,8 @@ final class CrashAim: CallWatcher {
         return unseenWrites.value ?? (lacksTakeover ? takeover : nil)
     }
 
-    var seesDataOnDisk: Bool { state.value.syncs >= Self.syncsOfData }
+    /// It proves nothing, since the files may be logs that no recovery reads.
+    var seesDataOnDisk: Bool { state.value.fileWrites >= Self.writesOfData }
 
     func noteKill(of member: Int) {
         if let nodes = series.focus.nodesOfTakeovers, state.value.gaps.areAllUp {
@@ -181,12 +182,10 @@ final class CrashAim: CallWatcher {
     func take(_ call: HeldCall) -> Bool {
         if call.facts.kind == CSECCOMP_RING { unseenWrites.set("a node may write through io_uring") }
         if call.facts.kind == CSECCOMP_SUBMIT { unseenWrites.set("a node may write through io_submit") }
-        if [CSECCOMP_FSYNC, CSECCOMP_MSYNC, CSECCOMP_SYNCED_WRITE].contains(call.facts.kind) {
-            state.update { $0.syncs += 1 }
-        }
         guard let step = step(of: call) else { return false }
         var isHeld = false
         state.update { state in
+            if case .file = step, call.facts.descriptor > STDERR_FILENO { state.fileWrites += 1 }
             let sighting = state.gaps.gap(before: step, of: call.facts.thread, in: call.member)
             guard state.members.contains(call.member) else { return }
             if step == .answer { state.answers += 1 }

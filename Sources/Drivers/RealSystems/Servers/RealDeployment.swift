@@ -224,9 +224,9 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
             return lostMember == nil ? .shown : .lacking
         }
         let plan = request.plan
-        let isOnDisk = plan.setsDurability ? plan.durability != .memory : cluster.crashAim?.seesDataOnDisk == true
-        if isOnDisk { return .shown }
-        cluster.wait(.seconds(2))
+        let isInMemory = plan.setsDurability && plan.durability == .memory
+        if plan.crashSeries?.haveAllNodesDied == true || (plan.setsDurability && !isInMemory) { return .shown }
+        if isInMemory || cluster.crashAim?.seesDataOnDisk != true { cluster.wait(.seconds(2)) }
         return .guessed
     }
 

@@ -198,6 +198,16 @@ struct CrashSeriesTests {
         #expect((seen.assessed.verdict.reason?.contains("'ready'") == true) == !isViolated)
     }
 
+    @Test("only a restart after the death of all nodes shows that they need no memory", arguments: [2, 3])
+    func deathOfAll(killed: Int) throws {
+        let faults = (0..<killed).map { "1s kill \($0)" } + (0..<killed).map { "2s restart \($0)" }
+        var seen = try ObservedTrial.observations(faults: faults)
+        seen.measured.plan.systemFile = "mine.yaml"
+        seen.measured.plan.nodes = 3
+        let series = QuietRepeat.all(after: seen, isSearch: false).compactMap(\.plan.crashSeries)
+        #expect(Set(series.map(\.haveAllNodesDied)) == [killed == 3])
+    }
+
     @Test("replicas that may lag get keys that aren't written again", arguments: ["eventual", "linearizable"])
     func coldKeys(promise: String) throws {
         var seen = try ObservedTrial.observations(faults: ObservedTrial.crash)

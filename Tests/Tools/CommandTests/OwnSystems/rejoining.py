@@ -50,6 +50,7 @@ def join():
 
 def handle(key, value, _):
     print(key, file=requests, flush=True)
+    os.fsync(requests.fileno())
     if key == "_ready":
         return (200 if has_copy.is_set() else 503, "")
     if key == "_leads":
