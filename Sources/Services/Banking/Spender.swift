@@ -15,15 +15,16 @@ struct Spender: Sendable {
     private static let mostSpenders = 4
     /// The final balances must tell which of them have committed.
     private static let mostDoubts = 4
-    /// So many aborts before the first commit mean that the bank limits the size of a transfer.
-    private static let abortsAtLimit = 3
+    /// So many refusals of an amount that has never been paid mean that the bank limits the size of a transfer.
+    private static let refusalsAtLimit = 3
 
     /// It uses the first two.
     private var accounts: Range<Int>
     private var balanceOfFirst = BankSource.openingBalance
     private var doubts = 0
-    private var aborts = 0
-    private var hasCommitted = false
+    private var refusals = 0
+    /// Each bank takes this amount.
+    private var largestPaid = BankSource.largestAmount
     private var largestAmount = Int64.max
     private var underWay: (id: UInt64, payment: Payment)?
 
@@ -54,15 +55,16 @@ struct Spender: Sendable {
         switch completion {
         case .answered(.committed) where doubts > 0, .answered(.aborted(.insufficientFunds)) where doubts > 0: moveOn()
         case .answered(.committed):
-            hasCommitted = true
+            refusals = 0
+            largestPaid = max(largestPaid, payment.amount)
             balanceOfFirst += payment.from == accounts.lowerBound ? -payment.amount : payment.amount
-        case .answered(.aborted):
-            aborts += 1
-            if aborts == Self.abortsAtLimit, !hasCommitted { largestAmount = BankSource.largestAmount }
+        case .answered(.aborted), .failed:
+            guard doubts == 0, payment.amount > largestPaid else { return }
+            refusals += 1
+            if refusals == Self.refusalsAtLimit { largestAmount = largestPaid }
         case .answered(.values), .indeterminate:
             doubts += 1
             if doubts == Self.mostDoubts { moveOn() }
-        case .failed: break
         }
     }
 
