@@ -130,7 +130,7 @@ struct RingSurveyTests {
     func slowCrowd() throws {
         var crowd = Self.smallCrowd
         crowd.nanoseconds = 0
-        #expect(try survey("", .consistent, crowd).untested?.contains("took only 2 nodes") == true)
+        #expect(try survey("", .consistent, crowd).untested?.contains("added only 2 nodes") == true)
     }
 
     @Test("twins show a shared point in a small ring")

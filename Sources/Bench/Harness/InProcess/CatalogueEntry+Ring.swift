@@ -32,6 +32,9 @@ extension CatalogueEntry {
             (options[SystemFile.promiseOption] ?? file.promise).flatMap(RingSurvey.Promise.init) ?? .consistent
         var measured = environment.measurements(of: plan)
         var survey = RingSurvey(nodes: plan.nodes, keys: plan.workload.keyCount, seed: plan.seed)
+        for place in survey.crowds.indices {
+            survey.crowds[place].nanoseconds = max(survey.crowds[place].nanoseconds, plan.windowNanoseconds)
+        }
         let figures = try survey.run(promise, seed: plan.seed) {
             try RingAdapter(file, options, log: "\(folder)/adapter.log", environment.interruption)
         }

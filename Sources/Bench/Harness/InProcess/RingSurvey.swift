@@ -126,7 +126,7 @@ struct RingSurvey {
         do {
             found = try crowd.examine(comparingOrders: promise == .consistent, start: start)
         } catch let refusal as RingCrowd.Refusal {
-            untested = "a ring of \(crowd.names.count) nodes, because \(Self.firstLine(of: refusal.cause))"
+            untested = "collisions among \(crowd.names.count) nodes, because \(Self.firstLine(of: refusal.cause))"
             return
         } catch {
             let reason = "with nodes that may share a point, \(Self.firstLine(of: error))"
@@ -137,8 +137,10 @@ struct RingSurvey {
         stranger = found.stranger
         if found.nodes < crowd.names.count || 2 * found.keys < crowd.mostKeys {
             let keys = "placed only \(found.keys) of \(crowd.mostKeys) keys"
-            let shortfall = found.nodes < crowd.names.count ? "took only \(found.nodes) nodes" : keys
-            untested = "a ring of \(crowd.names.count) nodes, because in the time it \(shortfall)"
+            let shortfall = found.nodes < crowd.names.count ? "added only \(found.nodes) nodes" : keys
+            untested =
+                "collisions among \(crowd.names.count) nodes, because the ring \(shortfall) in "
+                + "\(DurationText.write(crowd.nanoseconds)); a longer --duration gives it more time"
         }
         let setting = crowd.areChosen ? "with names chosen to collide in 32 bits" : "with \(found.nodes) nodes"
         if let move = found.reordered.first {
