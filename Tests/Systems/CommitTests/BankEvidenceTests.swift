@@ -132,6 +132,22 @@ struct BankEvidenceTests {
         #expect(AtomicityChecker.check(history).word == (error == 0 ? "correct" : "violated"))
     }
 
+    @Test(
+        "equal transfers without an answer count by their number, up to a limit",
+        arguments: [(30, Int64(8), "correct"), (30, 7, "violated"), (30, 32, "violated"), (62, 8, "unknown")])
+    func equalTransfers(count: Int, moved: Int64, verdict: String) {
+        // Half of them go each way, and two more have committed.
+        let transfers = (0..<UInt32(count + 2)).map { number in
+            TransferRecord(
+                transaction: UInt64(number), from: number % 2, to: 1 - number % 2, amount: 2,
+                outcome: number < 2 ? .committed : .indeterminate, client: 0, invokedNanoseconds: 0,
+                returnedNanoseconds: .max)
+        }
+        let history = BankHistory(
+            initialBalances: [100, 100], finalBalances: [100 - moved, 100 + moved], transfers: transfers)
+        #expect(AtomicityChecker.check(history).word == verdict)
+    }
+
     @Test("unanswered transfers that share no account are explained group by group", arguments: [Int64(0), 1])
     func groups(error: Int64) {
         // Thirty pairs of accounts, each with two unanswered transfers, of which the first has happened.

@@ -12,7 +12,9 @@ struct BalanceExplanation {
     private var open: [TransferRecord]
     /// For each account the indices in `open` that touch it and are not settled.
     private var touching: [[Int]]
-    private static let largestTrial = 20
+    /// Many equal transfers allow few choices, but would explain the loss of any small one.
+    private static let largestGroup = 60
+    private static let mostChoices = Double(1 << 20)
     /// The most open transfers of one account that its balance alone may resolve.
     private static let mostOfAccount = 8
     private let deadline: ContinuousClock.Instant?
@@ -132,21 +134,46 @@ struct BalanceExplanation {
         return group
     }
 
+    /// Open transfers with the same effect. It only matters how many of them have happened.
+    private struct Equals {
+        let transfer: TransferRecord
+        var count = 1
+
+        func includes(_ other: TransferRecord) -> Bool {
+            (other.from, other.to, other.receivers, other.amount)
+                == (transfer.from, transfer.to, transfer.receivers, transfer.amount)
+        }
+    }
+
+    /// Nil if they allow too many choices.
+    private func equals(in group: [Int]) -> [Equals]? {
+        var all: [Equals] = []
+        for index in group {
+            if let place = all.firstIndex(where: { $0.includes(open[index]) }) {
+                all[place].count += 1
+            } else {
+                all.append(Equals(transfer: open[index]))
+            }
+            guard all.reduce(1, { $0 * Double($1.count + 1) }) <= Self.mostChoices else { return nil }
+        }
+        return all
+    }
+
     private mutating func explain(_ group: [Int]) -> Verdict {
-        guard group.count <= Self.largestTrial else {
+        guard group.count <= Self.largestGroup, let equals = equals(in: group) else {
             return .unknown(
                 reason: "\(group.count) transfers without an answer can't be told apart by the final balances; "
                     + "that needs more accounts; raise --key-count")
         }
         // An account's balance must be explained once its last transfer has been chosen or left out.
-        var closed = [[Int]](repeating: [], count: group.count)
+        var closed = [[Int]](repeating: [], count: equals.count)
         var seen: Set<Int> = []
-        for step in group.indices.reversed() {
-            open[group[step]].forEachChange { account, _ in
+        for step in equals.indices.reversed() {
+            equals[step].transfer.forEachChange { account, _ in
                 if seen.insert(account).inserted { closed[step].append(account) }
             }
         }
-        switch isExplained(group[...], closed) {
+        switch isExplained(equals[...], closed) {
         case true?: return .correct
         case false?: return unexplained(seen.filter { missing[$0] != 0 }.min() ?? 0)
         case nil: return Self.late
@@ -154,17 +181,20 @@ struct BalanceExplanation {
     }
 
     /// Whether a subset of the remaining transfers explains the differences; `nil` if time ran out.
-    private mutating func isExplained(_ left: ArraySlice<Int>, _ closed: [[Int]]) -> Bool? {
+    private mutating func isExplained(_ left: ArraySlice<Equals>, _ closed: [[Int]]) -> Bool? {
         trials += 1
         if trials % 256 == 0, isOutOfTime { return nil }
         if left.startIndex > 0, closed[left.startIndex - 1].contains(where: { missing[$0] != 0 }) { return false }
-        guard let index = left.first else { return true }
-        let without = isExplained(left.dropFirst(), closed)
-        if without != false { return without }
-        let transfer = open[index]
-        apply(transfer)
-        defer { transfer.forEachChange { missing[$0] &+= $1 } }
-        return isExplained(left.dropFirst(), closed)
+        guard let next = left.first else { return true }
+        var applied = 0
+        var result = isExplained(left.dropFirst(), closed)
+        while result == false, applied < next.count {
+            apply(next.transfer)
+            applied += 1
+            result = isExplained(left.dropFirst(), closed)
+        }
+        next.transfer.forEachChange { missing[$0] &+= $1 &* Int64(applied) }
+        return result
     }
 
     private func unexplained(_ account: Int) -> Verdict {
