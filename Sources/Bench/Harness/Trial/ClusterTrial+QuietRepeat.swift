@@ -106,7 +106,9 @@ extension ClusterTrial {
     private func add(_ repetition: Observations, of quiet: QuietRepeat, to seen: inout Observations) {
         seen.add(quietRepeat: repetition, disturbance: quietUsers?.disturbance, guessedAt: timeOfGuessedReadiness)
         if quiet.isUnderLoad { seen.add(doubtsOfLoadedRepeat: repetition) }
-        if let untestedSteps, Assessment.record(of: seen).verdict.isCorrect { seen.note(untested: untestedSteps) }
+        if let untested = untestedSteps ?? quietUsers?.untested, Assessment.record(of: seen).verdict.isCorrect {
+            seen.note(untested: untested)
+        }
         keepEvidence(of: repetition, in: &seen)
     }
 

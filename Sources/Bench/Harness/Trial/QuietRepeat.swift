@@ -24,7 +24,7 @@ struct QuietRepeat {
     let span: Span
     /// How long no lock is held before the first fault. A server may clear the records of released locks away by then.
     var idleNanoseconds: UInt64 = 0
-    /// The most locks that are held at the last grant before that fault, and then released; see ``LockCrowd``.
+    /// The operations of the trial's window, if a ``QuietCrowd`` comes before that time; otherwise 0.
     var crowd = 0
     /// Whether the users never wait.
     var isUnderLoad = false

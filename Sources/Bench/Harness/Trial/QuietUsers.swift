@@ -10,7 +10,6 @@ final class QuietUsers {
     /// How long a node that is back gets to fetch its state, once it takes connections.
     private static let rejoiningNanoseconds = UInt64.seconds(1)
     private static let longestWait = UInt64.seconds(10)
-    private static let longestGathering = UInt64.seconds(3)
     /// How long the last grant before a fault may take, and the first one after it.
     private static let grantNanoseconds = (last: UInt64.milliseconds(250), first: UInt64.seconds(5))
 
@@ -33,6 +32,7 @@ final class QuietUsers {
     private var wasQuiet = false
     private var hasOutwaitedCommand = false
     private var hasWarned = false
+    private var endOfCrowd: QuietCrowd.End?
 
     /// - Parameter first: the observations of the trial's own window.
     init(
@@ -57,7 +57,12 @@ final class QuietUsers {
             return "the commands caused no outage, although they had in the window; "
                 + "make them find the leader and its process each time"
         }
-        return wasQuiet ? nil : "some locks were never released"
+        return wasQuiet && endOfCrowd != .stillHeld ? nil : "some locks were never released"
+    }
+
+    /// What a pass leaves out, with a comma and the reason.
+    var untested: String? {
+        endOfCrowd == .outOfTime ? "a crash after a snapshot without the last token, because none came in time" : nil
     }
 
     func hold(before fault: Int) {
@@ -76,21 +81,16 @@ final class QuietUsers {
         wasQuiet = true
         // A counter that is only one too low gives this lock its token again.
         guard isFirst || load.status().isServing else { return }
-        let hasCrowd = isFirst && quiet.crowd > 0
-        // The first locks must still be held when their turn to be released comes.
-        let gathering = min(Self.longestGathering, quiet.plan.workload.leaseNanoseconds / 3)
-        if hasCrowd { awaitCrowd(after: .gatherLocks(count: quiet.crowd, nanoseconds: gathering)) }
-        probe.insist(until: MonotonicClock.now() + max(longest, Self.grantNanoseconds.last))
-        if hasCrowd { awaitCrowd(after: .disperseLocks) }
+        let grant = { [probe] in probe.insist(until: MonotonicClock.now() + max(longest, Self.grantNanoseconds.last)) }
+        if isFirst, quiet.crowd > 0 {
+            let folders = deployment.abilities.memberFiles.map(\.data)
+            let crowd = QuietCrowd(quiet: quiet, load: load, folders: folders, interruption: interruption)
+            endOfCrowd = crowd.run(around: grant)
+        } else {
+            grant()
+        }
         let idleness = interruption.patience(nanoseconds: isFirst ? quiet.idleNanoseconds : 0)
         while !idleness.isOver { Pause.milliseconds(10) }
-    }
-
-    private func awaitCrowd(after order: LoadOrder) {
-        load.ask(order, parts: 1)
-        let patience = interruption.patience(nanoseconds: Self.longestWait + quiet.plan.timeoutNanoseconds)
-        while load.status().isCrowdBusy, !patience.isOver { Pause.milliseconds(5) }
-        if load.status().isCrowdBusy { wasQuiet = false }
     }
 
     func note(_ fault: Fault?) {

@@ -63,6 +63,7 @@ package struct LoadStatus: Sendable, Codable {
     /// See ``LockProbe/isServed``.
     package var isProbeServed: Bool?
     package var isCrowdBusy = false
+    package var operationsOfCrowd = 0
     package var divergence: String?
     package var unreadNodes: Set<Int> = []
     package var overtime: [String: OvertimeCount] = [:]
@@ -102,6 +103,7 @@ package struct LoadStatus: Sendable, Codable {
         abandonedLocks = abandonedLocks ?? other.abandonedLocks
         isProbeServed = isProbeServed ?? other.isProbeServed
         isCrowdBusy = isCrowdBusy || other.isCrowdBusy
+        operationsOfCrowd += other.operationsOfCrowd
         divergence = divergence ?? other.divergence
         unreadNodes.formUnion(other.unreadNodes)
         plansSecondTries = plansSecondTries || other.plansSecondTries
@@ -176,7 +178,8 @@ extension LoadSession {
             blackoutProgress: blackout?.progress, blackoutKind: blackout?.kind, blackoutWrites: blackoutWrites,
             heldAcross: stakes?.heldAcross, hasLapsedStakes: stakes?.hasLapsed == true,
             abandonedLocks: tallyOfLeases, isProbeServed: lockProbe?.isServed,
-            isCrowdBusy: lockCrowd?.isBusy == true, divergence: divergence,
+            isCrowdBusy: lockCrowd?.isBusy == true, operationsOfCrowd: lockCrowd?.operations ?? 0,
+            divergence: divergence,
             unreadNodes: unreadNodes,
             overtime: recorder.overtime ?? [:],
             isServing: recorder.availability?.isServing == true,

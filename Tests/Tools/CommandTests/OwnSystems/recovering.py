@@ -2,6 +2,7 @@
 
 - counting: a lock server whose snapshots have the held locks and its counter of tokens. It is sound.
 - deriving: it takes its counter from the snapshot's held locks.
+  Both hold at most 64 locks, so that their releases don't always lead to a snapshot.
 - reserving: a bank that logs a transfer, and moves its money a moment later. It is sound.
 - forgetting: after a restart, the transfers that are still to be finished reserve no money.
 """
@@ -40,7 +41,7 @@ def apply(kind, name, value):
 def change(kind, name, value=None):
     log.write(json.dumps([state["changes"], kind, name, value]) + "\n")
     apply(kind, name, value)
-    if way in ("counting", "deriving") and state["changes"] % 200 == 0:
+    if way in ("counting", "deriving") and state["changes"] % 1009 == 0:
         (folder / "new").write_text(json.dumps(state))
         (folder / "new").rename(folder / "snapshot")
 
@@ -66,6 +67,8 @@ def lock(name, owner, lease):
         change("release", name)
         return 200, {}
     if lease == 0 or is_held:
+        return 409, {}
+    if sum(other["end"] > time.time() for other in state["locks"].values()) == 64:
         return 409, {}
     change("grant", name, {"owner": owner, "token": state["counter"] + 1, "end": time.time() + lease / 1000})
     return 200, {"token": state["counter"]}
