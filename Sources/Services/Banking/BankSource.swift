@@ -37,7 +37,7 @@ public struct BankSource: OperationSource {
     public init(user: Int, users: Int, options: WorkloadOptions) {
         let quiet = Self.quietAccounts(options).lowerBound
         customers = quiet - (options.spentAccounts ?? 0)
-        spender = Spender(user: user, users: users, accounts: customers..<quiet)
+        spender = Spender(user: user, users: users, accounts: customers..<quiet, mix: options.mix)
         kinds = Self.kinds(options)
         do {
             keys = try KeySampler(options.keys, keyCount: customers, clientIndex: user, clientCount: users)

@@ -1,4 +1,5 @@
 import ProtocolKit
+import Workload
 
 /// A user whose two accounts take turns to pay each other all that they have.
 ///
@@ -25,15 +26,19 @@ struct Spender: Sendable {
     private var refusals = 0
     /// Each bank takes this amount.
     private var largestPaid = BankSource.largestAmount
-    private var largestAmount = Int64.max
+    private var largestAmount: Int64
     private var underWay: (id: UInt64, payment: Payment)?
 
     /// Nil for the users that make the usual load.
-    init?(user: Int, users: Int, accounts all: Range<Int>) {
+    ///
+    /// - Parameter mix: large amounts count as overdrafts, and a kind that the load has begun must be served to its end.
+    init?(user: Int, users: Int, accounts all: Range<Int>, mix: OperationMix) {
         let spenders = min(Self.mostSpenders, max(users / Self.usersPerSpender, min(1, users - 1)))
         guard user < spenders, !all.isEmpty else { return nil }
         let count = all.count / spenders
         accounts = all.dropFirst(user * count).prefix(count)
+        let hasOverdrafts = mix.shares.contains { $0.kind == BankOperationKind.overdraft.name && $0.weight > 0 }
+        largestAmount = hasOverdrafts ? .max : BankSource.largestAmount
     }
 
     /// Nil once it has used all its accounts.

@@ -11,8 +11,8 @@ struct SpenderTests {
         "a": .answered(.aborted(.lockConflict)), "?": .indeterminate(.disconnected), "-": .failed(.rejected),
     ]
 
-    private func source(user: Int, users: Int) throws -> BankSource {
-        var options = WorkloadOptions(mix: try OperationMix(parsing: "transfer"), keyCount: 10)
+    private func source(user: Int, users: Int, mix: String = "transfer=9,overdraft=1") throws -> BankSource {
+        var options = WorkloadOptions(mix: try OperationMix(parsing: mix), keyCount: 10)
         options.spentAccounts = 16
         options.quietAccounts = 26..<30
         return BankSource(user: user, users: users, options: options)
@@ -40,6 +40,12 @@ struct SpenderTests {
         }
         #expect(payments.joined(separator: " ") == expected)
         #expect(ids.count == answers.count)
+    }
+
+    @Test("a load without overdrafts gets no large amounts")
+    func smallAmounts() throws {
+        var source = try source(user: 0, users: 16, mix: "transfer")
+        #expect(BankOperationKind(source.next()) == .transfer)
     }
 
     @Test("each has accounts of its own, and some users make the usual load", arguments: [(1, 0), (2, 1), (64, 4)])
