@@ -13,7 +13,7 @@ struct QuietCrowd {
     }
 
     private static let longestGathering = UInt64.seconds(3)
-    private static let longestWait = UInt64.seconds(10)
+    private static let longestWait = UInt64.seconds(30)
     /// If releases counted towards a snapshot, they would get half of them.
     private static let snapshotsAmongGrants = 8
     /// No further round begins after this time.
