@@ -96,6 +96,14 @@ extension StakedWrites {
         }
     }
 
+    /// While a fault waits for the old writes to spread, its own stakes spread too. So fresh ones end the wait.
+    func stakeUntilSpread(at now: UInt64) {
+        guard ticks, !plan.losesPower, !isSettled, let end = replicas.spreadTime, now < end else { return }
+        let start = end - Self.leastGapNanoseconds
+        if now >= start { writeThroughEachNode(for: .test) }
+        setAlarm(max(start, now + Self.tickNanoseconds)) { [self] in stakeUntilSpread(at: $0) }
+    }
+
     /// Whether writes go on between the faults. A loss of power chooses its own writes.
     private var ticks: Bool { stakesEachKind || plan.hasCommands }
 

@@ -103,6 +103,7 @@ final class StakedWrites<Operation>: Stakes {
         latest = now
         if stakesEachKind { startWandering(for: .test) }
         prepareOutage()
+        stakeUntilSpread(at: now)
         let chains = [[next]] + (stakesEachKind ? chainsOfOtherKinds() : [])
         var open = chains.count
         for chain in chains {

@@ -53,6 +53,27 @@ struct StakedWriteTests {
         #expect(Set(stakes.placed.map(\.removal?.shellCommand)).count == prologue + times.count)
     }
 
+    @Test("a fault that waits for old writes to spread gets fresh ones through each node")
+    func endOfWait() throws {
+        var plan = PlannedTrial(
+            variant: "any", subject: .cluster, family: .consensus, nodes: 3,
+            workload: WorkloadOptions(mix: try OperationMix(parsing: "put"), keyPrefix: "a"))
+        plan.systemFile = "mine.yaml"
+        plan.faults = [try TimedFault(parsing: "1s run: true")]
+        var alarms: [(due: UInt64, work: (UInt64) -> Void)] = []
+        var writers: Set<Int> = []
+        let writes = StakedWrites<KeyValueCommand>(
+            of: KeyValueSource.self, plan, probes: .init(count: 3, refusals: { _ in 0 }),
+            setAlarm: { alarms.append(($0, $1)) },
+            send: { operation, client, _ in if case .get = operation {} else { writers.insert(client) } })
+        let stakes = try #require(writes)
+        stakes.replicas.spreadTime = .seconds(2)
+        stakes.place(before: 0, at: .seconds(1))
+        writers = []
+        for alarm in alarms where (.milliseconds(1_900)..<(.seconds(2))).contains(alarm.due) { alarm.work(alarm.due) }
+        #expect(writers == [0, 1, 2])
+    }
+
     @Test("while a node is away, keys of the prologue change in each way, and the newest key stays")
     func oldKeys() throws {
         var plan = PlannedTrial(
