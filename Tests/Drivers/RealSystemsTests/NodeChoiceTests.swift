@@ -17,6 +17,17 @@ struct NodeChoiceTests {
         #expect(nodes == [1, hasDeputy ? 1 : 0])
     }
 
+    @Test("reads return to a silent node once it breaks a connection", arguments: [false, true])
+    func endOfSilence(isStillSilent: Bool) throws {
+        let node = try Control(names: ["none"]) { false }.ask(0) { (seat, call: Call<Int?>) in
+            let choice = NodeChoice(seat, home: 0, of: 3, returnsHome: true)
+            choice.leave(0, forRead: true, wasSilent: true)
+            choice.leave(0, forRead: false, wasSilent: isStillSilent)
+            call.answer(choice.node(forRead: true))
+        }
+        #expect(node == (isStillSilent ? 1 : 0))
+    }
+
     @Test("after a command, they return once that node answers a read again", arguments: [0, 1])
     func afterCommand(answering: Int) throws {
         let node = try Control(names: ["none"]) { false }.ask(0) { (seat, call: Call<Int?>) in

@@ -100,6 +100,10 @@ final class NodeChoice {
     /// Moves on after a failure, unless another request has done so.
     func leave(_ node: Int, forRead isRead: Bool, wasSilent: Bool) {
         if isRead, node == home { isHomeDown = true }
+        // A silent node that breaks a connection may have died. Only a further request would show that.
+        if node == home, !wasSilent, homecoming != .max, homecoming > MonotonicClock.now() + Self.shortAbsence {
+            homecoming = 0
+        }
         if isPinned, !isRead, node == writer, writer != reader {
             writer = reader
             return
