@@ -16,7 +16,7 @@ public struct BankJudge: HistoryJudge {
     private var dropped = (transfers: 0, committed: 0, audits: 0)
     /// The verdict on a dropped audit that was wrong.
     private var wrongAudit: Verdict?
-    private var isOpened = false
+    private var openedAccounts = 0
     /// When all accounts were known to be open.
     private var openedAt: UInt64?
     /// How many opening balances remain to be read from servers that others have used.
@@ -133,8 +133,8 @@ public struct BankJudge: HistoryJudge {
             isParked = true
         case (.open(_, let count, _), .answered(.committed)):
             others += 1
-            isOpened = true
-            if count >= accounts { openedAt = openedAt ?? received }
+            openedAccounts += Int(count)
+            if openedAccounts >= accounts { openedAt = openedAt ?? received }
         default: others += 1
         }
     }
@@ -175,6 +175,8 @@ public struct BankJudge: HistoryJudge {
     }
 
     private var isBeforeLoad: Bool { transfers.isEmpty && dropped.transfers == 0 }
+
+    private var isOpened: Bool { openedAccounts > 0 }
 
     /// Whether the accounts are open and their balances before the load are known.
     private var isReady: Bool { isOpened && unread == 0 }

@@ -35,9 +35,9 @@ public struct BankSource: OperationSource {
     ///
     /// - Precondition: the key distribution is valid, which the plan has checked.
     public init(user: Int, users: Int, options: WorkloadOptions) {
-        let quiet = Self.quietAccounts(options).lowerBound
-        customers = quiet - (options.spentAccounts ?? 0)
-        spender = Spender(user: user, users: users, accounts: customers..<quiet, mix: options.mix)
+        let spent = Self.spentAccounts(options)
+        customers = spent.lowerBound
+        spender = Spender(user: user, users: users, accounts: spent)
         kinds = Self.kinds(options)
         do {
             keys = try KeySampler(options.keys, keyCount: customers, clientIndex: user, clientCount: users)
@@ -78,6 +78,12 @@ public struct BankSource: OperationSource {
         let most = Int(BankOperation.accountLimit)
         let wanted = max(2, options.keyCount, options.quietAccounts?.upperBound ?? 0)
         return min(wanted, hasSecondAccounts(options) ? most / 2 - stride : most)
+    }
+
+    /// The accounts of the ``Spender``s, between those of the load and the quiet ones.
+    private static func spentAccounts(_ options: WorkloadOptions) -> Range<Int> {
+        let end = quietAccounts(options).lowerBound
+        return end - (options.spentAccounts ?? 0)..<end
     }
 
     /// The distance from a customer's account to the second one.
@@ -144,11 +150,16 @@ public struct BankSource: OperationSource {
         return nil
     }
 
-    /// Opens all accounts in one transaction. Servers that others have used may have other balances and further
-    /// accounts, so these are read.
+    /// Opens all accounts. Servers that others have used may have other balances and further accounts, so these are read.
     public static func prologue(options: WorkloadOptions) -> [BankOperation] {
-        [.open(first: 0, count: UInt32(accounts(options)), balance: openingBalance)]
-            + (options.keyPrefix == nil ? [] : epilogue(options: options))
+        let spent = spentAccounts(options)
+        let end = accounts(options)
+        let ranges = spent.isEmpty ? [0..<end] : [0..<spent.lowerBound, spent, spent.upperBound..<end]
+        let openings = ranges.map { range -> BankOperation in
+            let balance = range == spent ? Spender.openingBalance : openingBalance
+            return .open(first: UInt32(range.lowerBound), count: UInt32(range.count), balance: balance)
+        }
+        return openings + (options.keyPrefix == nil ? [] : epilogue(options: options))
     }
 
     /// Every account's balance, then a last audit, which finds all locks free.

@@ -11,21 +11,23 @@ struct SpenderTests {
         "a": .answered(.aborted(.lockConflict)), "?": .indeterminate(.disconnected), "-": .failed(.rejected),
     ]
 
-    private func source(user: Int, users: Int, mix: String = "transfer=9,overdraft=1") throws -> BankSource {
-        var options = WorkloadOptions(mix: try OperationMix(parsing: mix), keyCount: 10)
+    private func options() throws -> WorkloadOptions {
+        var options = WorkloadOptions(mix: try OperationMix(parsing: "transfer"), keyCount: 10)
         options.spentAccounts = 16
         options.quietAccounts = 26..<30
-        return BankSource(user: user, users: users, options: options)
+        return options
+    }
+
+    private func source(user: Int, users: Int) throws -> BankSource {
+        BankSource(user: user, users: users, options: try options())
     }
 
     @Test(
         "a payment without an answer comes again, and then its payer gets no more money",
         arguments: [
-            ("ccc", "10:1000 11:2000 10:2000"), ("c?-acc", "10:1000 11:2000 11:2000 11:2000 11:2000 12:1000"),
-            ("?fc", "10:1000 10:1000 12:1000"), ("????c", "10:1000 10:1000 10:1000 10:1000 12:1000"),
-            ("aaacc", "10:1000 10:1000 10:1000 10:100 10:100"),
-            ("ca-fcc", "10:1000 11:2000 11:2000 11:2000 11:1000 10:1000"),
-            ("cc---c", "10:1000 11:2000 10:2000 10:2000 10:2000 10:2000"),
+            ("ccc", "10:50 11:100 10:100"), ("c?-acc", "10:50 11:100 11:100 11:100 11:100 12:50"),
+            ("?fc", "10:50 10:50 12:50"), ("????c", "10:50 10:50 10:50 10:50 12:50"),
+            ("ca-fcc", "10:50 11:100 11:100 11:100 11:100 10:100"),
         ])
     func payments(answers: String, expected: String) throws {
         var source = try source(user: 0, users: 16)
@@ -42,10 +44,15 @@ struct SpenderTests {
         #expect(ids.count == answers.count)
     }
 
-    @Test("a load without overdrafts gets no large amounts")
+    @Test("its accounts open with so little that it needs no large amounts")
     func smallAmounts() throws {
-        var source = try source(user: 0, users: 16, mix: "transfer")
+        var source = try source(user: 0, users: 16)
         #expect(BankOperationKind(source.next()) == .transfer)
+        #expect(
+            BankSource.prologue(options: try options()) == [
+                .open(first: 0, count: 10, balance: 1_000), .open(first: 10, count: 16, balance: 50),
+                .open(first: 26, count: 4, balance: 1_000),
+            ])
     }
 
     @Test("each has accounts of its own, and some users make the usual load", arguments: [(1, 0), (2, 1), (64, 4)])
