@@ -102,11 +102,11 @@ public struct BankSource: OperationSource {
 
     /// The next operation.
     public mutating func next() -> BankOperation {
-        if let payment = spender?.nextPayment(id: nextID + 1) {
+        let kind = kinds[options.mix.next(&random)]
+        if kind != .audit || spender?.isInDoubt == true, let payment = spender?.nextPayment(id: nextID + 1) {
             nextID += 1
             return .transfer(id: nextID, from: UInt32(payment.from), to: UInt32(payment.to), amount: payment.amount)
         }
-        let kind = kinds[options.mix.next(&random)]
         if kind == .audit { return .audit }
         let from = keys.next(&random)
         if kind == .open { return .open(first: UInt32(from), count: 1, balance: Self.openingBalance) }

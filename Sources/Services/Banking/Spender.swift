@@ -14,8 +14,7 @@ struct Spender: Sendable {
     /// Each bank takes a transfer of all the money of two such accounts.
     static let openingBalance = BankSource.largestAmount / 2
 
-    private static let usersPerSpender = 4
-    private static let mostSpenders = 4
+    private static let mostSpenders = 48
     /// The final balances must tell which of them have committed.
     private static let mostDoubts = 4
 
@@ -25,13 +24,18 @@ struct Spender: Sendable {
     private var doubts = 0
     private var underWay: (id: UInt64, payment: Payment)?
 
-    /// Nil for the users that make the usual load.
+    /// Nil for the users that make the usual load, which are at least a quarter.
+    ///
+    /// An adapter may pass on one request at a time, and only a few crashes leave it prepared. It must be a spender's.
     init?(user: Int, users: Int, accounts all: Range<Int>) {
-        let spenders = min(Self.mostSpenders, max(users / Self.usersPerSpender, min(1, users - 1)))
+        let spenders = min(Self.mostSpenders, 3 * users / 4)
         guard user < spenders, !all.isEmpty else { return nil }
         let count = all.count / spenders
         accounts = all.dropFirst(user * count).prefix(count)
     }
+
+    /// Whether a payment is to be sent again.
+    var isInDoubt: Bool { doubts > 0 || underWay != nil }
 
     /// Nil once it has used all its accounts.
     mutating func nextPayment(id: UInt64) -> Payment? {

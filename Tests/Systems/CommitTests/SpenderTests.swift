@@ -30,7 +30,7 @@ struct SpenderTests {
             ("ca-fcc", "10:50 11:100 11:100 11:100 11:100 10:100"),
         ])
     func payments(answers: String, expected: String) throws {
-        var source = try source(user: 0, users: 16)
+        var source = try source(user: 0, users: 4)
         var ids: Set<UInt64> = []
         var payments: [String] = []
         for answer in answers {
@@ -44,9 +44,22 @@ struct SpenderTests {
         #expect(ids.count == answers.count)
     }
 
+    @Test(
+        "it audits as the mix says, but not before it has sent a payment again", arguments: ["c", "?"] as [Character])
+    func audits(answer: Character) throws {
+        var options = try options()
+        options.mix = try OperationMix(parsing: "transfer=1,audit=9")
+        var source = BankSource(user: 0, users: 4, options: options)
+        var payment = source.next()
+        while payment == .audit { payment = source.next() }
+        _ = source.followUp(payment, try #require(Self.answers[answer]))
+        let next = (0..<3).map { _ in source.next() }
+        #expect(next.contains(.audit) == (answer == "c"))
+    }
+
     @Test("its accounts open with so little that it needs no large amounts")
     func smallAmounts() throws {
-        var source = try source(user: 0, users: 16)
+        var source = try source(user: 0, users: 4)
         #expect(BankOperationKind(source.next()) == .transfer)
         #expect(
             BankSource.prologue(options: try options()) == [
@@ -55,7 +68,9 @@ struct SpenderTests {
             ])
     }
 
-    @Test("each has accounts of its own, and some users make the usual load", arguments: [(1, 0), (2, 1), (64, 4)])
+    @Test(
+        "each has accounts of its own, and some users make the usual load",
+        arguments: [(1, 0), (2, 1), (6, 4), (11, 8)])
     func accounts(users: Int, spenders: Int) throws {
         var users = try (0..<users).map { try source(user: $0, users: users) }
         var owners: [UInt32: Set<Int>] = [:]

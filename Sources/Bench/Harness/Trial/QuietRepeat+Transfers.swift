@@ -7,7 +7,7 @@ extension QuietRepeat {
     private static let enoughFaults = 8
 
     /// Each crash leaves transfers in doubt. The final balances tell them apart only if few share an account.
-    private static let accounts = (busy: 1_024, spent: 208, quiet: 64)
+    private static let accounts = (busy: 1_024, spent: 624, quiet: 64)
 
     /// - Parameter isBank: see ``ServiceFacts/hasSummedWrites``.
     static func ofTransfers(after seen: Observations, isBank: Bool = false) -> [QuietRepeat] {

@@ -96,7 +96,7 @@ struct QuietRepeatTests {
         seen.measured.plan.arrival = .constant(perSecond: 100)
         seen.measured.plan.faults = try faults(planned)
         let repeats = QuietRepeat.ofTransfers(after: seen, isBank: true)
-        #expect(repeats.allSatisfy { $0.plan.workload.quietAccounts == 1_232..<1_296 })
+        #expect(repeats.allSatisfy { $0.plan.workload.quietAccounts == 1_648..<1_712 })
         #expect(repeats.map(\.plan.faults.count) == counts)
         #expect(repeats.first?.plan.crashSeries?.leastRounds == (counts == [48] ? 8 : nil))
         #expect(repeats.allSatisfy { $0.isUnderLoad && $0.plan.arrival == seen.measured.plan.arrival })
