@@ -5,6 +5,10 @@ import SystemFiles
 
 /// The operations of a bank, as the requests of a system file.
 struct CarriedBank {
+    /// An adapter may open its accounts one by one, so `open` gets one timeout for each so many.
+    private static let accountsPerTimeout: UInt64 = 64
+    private static let longestOpening = UInt64.seconds(30)
+
     let carrier: any Carrier
     let evidence: ClientEvidence
 
@@ -12,13 +16,32 @@ struct CarriedBank {
         let request = Self.request(operation)
         if request.verb == .transfer { evidence.writers.add(1, ordering: .relaxed) }
         if operation.isSentOnce { call.restart = nil }
+        if case .open(_, let count, _) = operation, count > Self.accountsPerTimeout {
+            let timeouts = UInt64(count) / Self.accountsPerTimeout
+            let patience = timeouts * min(call.hub.timeout, Self.longestOpening)
+            call.patientUntil = call.started + min(patience, Self.longestOpening)
+        }
         carrier.send(request, call) { reply in
             guard let result = Self.result(of: operation, in: reply) else {
                 return carrier.reject(
                     call, .malformed("the answer lacks its total, or a whole number for each balance"))
             }
             if request.verb == .transfer, result == .committed { evidence.noteCommit() }
+            if case .open(1..., 2..., _) = operation, result == .committed { return answerIfFirstAccountIsKept(call) }
             call.answer(result)
+        }
+    }
+
+    /// A load may open its accounts in several ranges. An adapter that starts afresh with each would seem to lose money.
+    private func answerIfFirstAccountIsKept(_ call: Call<BankResult>) {
+        let read = BankOperation.balances(first: 0, count: 1)
+        let mistake = "account 0 couldn't be read after a further 'open', which must leave other accounts alone"
+        call.onFailure = { [hub = call.hub] _ in hub.note(mistake, of: 0) }
+        carrier.send(Self.request(read), call) { reply in
+            guard case .values(let balances)? = Self.result(of: read, in: reply), balances != [0] else {
+                return call.fail(.malformed(mistake))
+            }
+            call.answer(.committed)
         }
     }
 

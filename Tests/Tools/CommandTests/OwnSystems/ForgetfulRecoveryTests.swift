@@ -6,11 +6,14 @@ import Tier
     "A recovery that forgets what the usual load never needs", .needs("python3"), .slow, .takingTurns,
     .timeLimit(.minutes(20)), .enabled(if: Tier.isAll))
 struct ForgetfulRecoveryTests {
+    private static let bank =
+        "service: bank\npromise: atomic\nclient:\n  adapter: \(OwnSystem.python("bank_adapter.py"))"
+
     private func run(_ head: String, way: String) async throws -> (verdict: String, text: String) {
         let file = "\(head)\noptions: {way: \(way)}\nnodes: 1\nstart: \(OwnSystem.python("recovering.py"))\n"
         let run = try await OwnSystem.run(file, "--fault '1s kill all for 1s'")
         let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
-        return (verdict.isCorrect ? "correct" : verdict.counterexample?.summary ?? "", run.result.testDescription)
+        return (verdict.counterexample?.summary ?? verdict.reason ?? "correct", run.result.testDescription)
     }
 
     @Test("a snapshot must keep the counter of tokens", arguments: [("counting", "correct"), ("deriving", "fencing")])
@@ -24,8 +27,15 @@ struct ForgetfulRecoveryTests {
         "an unfinished transfer must keep its money reserved",
         arguments: [("reserving", "correct"), ("forgetting", "overdraft")])
     func reservation(way: String, verdict: String) async throws {
-        let head = "service: bank\npromise: atomic\nclient:\n  adapter: \(OwnSystem.python("bank_adapter.py"))"
-        let run = try await run(head, way: way)
+        let run = try await run(Self.bank, way: way)
         #expect(run.verdict.hasPrefix(verdict), "\(run.text)")
+    }
+
+    @Test(
+        "a repeat's accounts may open slowly, and an open that loses others is named",
+        arguments: [("slow-opening", "correct"), ("resetting", "must leave other accounts alone")])
+    func opening(way: String, verdict: String) async throws {
+        let run = try await run(Self.bank, way: way)
+        #expect(run.verdict.contains(verdict), "\(run.text)")
     }
 }

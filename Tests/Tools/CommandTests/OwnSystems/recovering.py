@@ -5,6 +5,8 @@
   Both hold at most 64 locks, so that their releases don't always lead to a snapshot.
 - reserving: a bank that logs a transfer, and moves its money a moment later. It is sound.
 - forgetting: after a restart, the transfers that are still to be finished reserve no money.
+- slow-opening: a sound bank that takes 3 ms to open an account.
+- resetting: a bank whose `open` empties all other accounts.
 """
 
 import json
@@ -94,6 +96,10 @@ def transfer(request):
 def serve_bank(request):
     accounts = [str(request["first"] + place) for place in range(request.get("count", 0))]
     if request["type"] == "open":
+        if way == "resetting":
+            state["balances"] = dict.fromkeys(state["balances"], 0)
+        if way == "slow-opening":
+            time.sleep(0.003 * len(accounts))
         for account in accounts:
             change("open", account, request["balance"])
         return {}
