@@ -1,6 +1,7 @@
 import CKeeper
 import Foundation
 import Glibc
+import LoadGeneration
 import LoopbackRuntime
 import Measurement
 import Records
@@ -143,8 +144,14 @@ package final class ProcessGroup {
         if let cause, !lines.contains(cause) { lines = [cause, "..."] + lines }
         return lines.map { line in
             let scalars = line.unicodeScalars.map { $0.properties.generalCategory == .control ? " " : $0 }
-            return "    " + Credentials.hidden(in: String(String.UnicodeScalarView(scalars)), printedBy: command)
+            let text = Credentials.hidden(in: String(String.UnicodeScalarView(scalars)), printedBy: command)
+            return "    " + shortened(KnownSecrets.masked(text))
         }.joined(separator: "\n")
+    }
+
+    /// A long line of a log may have its message at either end.
+    private static func shortened(_ line: String) -> String {
+        line.count > 400 ? "\(line.prefix(250)) ... \(line.suffix(100))" : line
     }
 
     /// Two connected sockets, which a new process doesn't inherit.

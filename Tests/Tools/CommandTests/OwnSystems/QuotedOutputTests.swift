@@ -16,4 +16,14 @@ struct QuotedOutputTests {
             #expect(lines.count == min(frames + 1, 10))
         }
     }
+
+    @Test("a long line keeps its two ends")
+    func longLine() async throws {
+        try await TemporaryFolder.with { folder in
+            let file = folder.appending(path: "log")
+            try "start \(String(repeating: "x", count: 2_000)) end\n".write(to: file, atomically: true, encoding: .utf8)
+            let line = ProcessGroup.lastLines(of: file.path)
+            #expect(line.hasPrefix("    start x") && line.hasSuffix("x end") && line.count < 400)
+        }
+    }
 }
