@@ -95,8 +95,17 @@ package enum Assessment {
         for place in record.faults.indices where record.faults[place].form?.isCut == true {
             record.faults[place].failure = record.faults[place].failure ?? servers.leak
         }
+        if let doubt = servers.doubtOfRoles { add(doubt, toMissedRolesIn: &record) }
         if let load = block.load { noteUnnoticedCommands(in: &record, load) }
         return record
+    }
+
+    /// A fault that has found its node has that node's number in its record.
+    private static func add(_ doubt: String, toMissedRolesIn record: inout TrialRecord) {
+        for (place, fault) in record.faults.enumerated() where !FaultResolver.roles(in: fault.fault).isEmpty {
+            guard let failure = fault.failure, fault.form?.isEnding != true else { continue }
+            record.faults[place].failure = "\(doubt), which may be why \(failure)"
+        }
     }
 
     private static func noteLate(_ service: ServiceAfterFaults, in record: inout TrialRecord, _ load: LoadObservation) {

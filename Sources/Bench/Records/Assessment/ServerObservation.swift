@@ -29,7 +29,9 @@ package struct ServerObservation: Sendable {
 
     /// How members reached each other past the relay that cuts and delays their links.
     package var leak: String?
-    /// Whether that relay has held all traffic up for a while, because it was overloaded.
+    /// Why the members' roles may have been unknown when a fault named one.
+    package var doubtOfRoles: String?
+    /// Whether the relay has held all traffic up for a while, because it was overloaded.
     package var hasRelayLagged = false
     /// Whether syncs were to be slow, and no member made one.
     package var lacksSyncs = false

@@ -44,6 +44,7 @@ extension DescribedServers {
                 "all nodes took writes, so the clients used them all; with 'writers: all' beside driver:, the load starts sooner"
             ] : []
         seen.notes += rejoining.value.comparison.notes
+        seen.doubtOfRoles = doubtOfRoles
         if let note = noteOnSlowLeader(in: trial) { seen.notes.append(note) }
         if let backlog = adapters.value?.backlog?.value, backlog.hasWithheld {
             let error = backlog.wasCrowded ? "up to twice as long as it was" : "an eighth too long"

@@ -13,6 +13,12 @@ import UserText
 extension DescribedServers {
     private static let questionNanoseconds = UInt64.seconds(3)
 
+    private static var lateAnswer: String {
+        "the command under leader: didn't end within \(Quantity.describe(nanoseconds: questionNanoseconds))"
+    }
+
+    var doubtOfRoles: String? { leaderTimes.value.longest >= Self.questionNanoseconds ? Self.lateAnswer : nil }
+
     /// Says that the command under `leader:` is to blame for a late or missed fault; nil if it isn't.
     func noteOnSlowLeader(in trial: TrialRecord) -> String? {
         let longest = leaderTimes.value.longest
@@ -21,10 +27,8 @@ extension DescribedServers {
                 && (actual.failure != nil || actual.afterNanoseconds > planned.afterNanoseconds + .seconds(1))
         }
         guard isLate, longest >= .seconds(1) else { return nil }
-        let time = Quantity.describe(nanoseconds: Self.questionNanoseconds)
-        return longest >= Self.questionNanoseconds
-            ? "the command under leader: didn't end within \(time), and faults that name a role wait for it"
-            : "the command under leader: took up to \(Quantity.describe(nanoseconds: longest)), and faults that name a role wait for it"
+        let delay = doubtOfRoles ?? "the command under leader: took up to \(Quantity.describe(nanoseconds: longest))"
+        return "\(delay), and faults that name a role wait for it"
     }
 
     func status(of member: Int, _ seat: Seat, _ call: Call<MemberStatus>) {
@@ -180,8 +184,7 @@ extension DescribedServers {
         }
         guard MemberStatus.leader(among: statuses) == nil else { return termless.value }
         if (Self.questionNanoseconds..<UInt64.max).contains(leaderTimes.value.shortest) {
-            return
-                "the command under leader: didn't end within \(Quantity.describe(nanoseconds: Self.questionNanoseconds))"
+            return Self.lateAnswer
         }
         return "no node names itself as the leader; \(leaderless.value ?? "each names another"). "
             + "Under leader:, field: chooses a part of a JSON answer, and is: gives a node's name, such as n$ID"

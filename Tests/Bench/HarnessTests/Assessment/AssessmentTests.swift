@@ -266,6 +266,15 @@ struct AssessmentTests {
         #expect(seen.assessed.verdict.isUnknown && seen.assessed.validity.refusals == [.faultMissed])
     }
 
+    @Test("a fault that finds no leader says first that the question for it failed", arguments: ["leader", "0"])
+    func unknownRoles(node: String) throws {
+        var seen = try ObservedTrial.observations(faults: ["1s kill 0"])
+        seen.faults = [FaultRecord(fault: "kill \(node)", afterNanoseconds: .seconds(1), failure: "it missed")]
+        seen.servers?.doubtOfRoles = "nobody answered"
+        let expected = node == "leader" ? "nobody answered, which may be why it missed" : "it missed"
+        #expect(seen.assessed.faults.map(\.failure) == [expected])
+    }
+
     @Test("a restart after a kill says that unsynced data was kept")
     func unsynced() throws {
         var seen = try ObservedTrial.observations(faults: ObservedTrial.crash)
