@@ -131,7 +131,9 @@ struct ServiceAfterFaults {
                 return "no \(kind) succeeded after the last fault; use a longer --duration"
             }
             let length = record.windowNanoseconds - min(record.windowNanoseconds, outage)
-            return "service never came back in full; no \(kind) succeeded in the last \(length / 1_000_000) ms"
+            let silence = "no \(kind) succeeded in the last \(length / 1_000_000) ms"
+            let hadReturned = outage > last.time + lastingNanoseconds
+            return "\(hadReturned ? TrialRecord.furtherOutage : "service never came back in full"); \(silence)"
         }
         return hasLastingFailures ? "service never came back in full; some operations failed until the end" : nil
     }

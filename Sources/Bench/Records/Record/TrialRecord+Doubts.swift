@@ -26,6 +26,11 @@ extension TrialRecord {
     /// Whether ``endsWithoutService`` only because the window was too short.
     package var isServedLate: Bool { validity.notes.contains { $0.contains(Self.lateService) } }
 
+    static let furtherOutage = "the window ended in an outage that began well after the last fault"
+
+    /// Whether ``endsWithoutService`` although there was service after the faults.
+    package var endsInFurtherOutage: Bool { validity.notes.contains { $0.contains(Self.furtherOutage) } }
+
     static let lastingFailures = "some operations still failed at the window's end"
 
     /// Whether ``endsWithoutService`` although each kind of operation was served again.

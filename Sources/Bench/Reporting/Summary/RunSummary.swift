@@ -53,6 +53,11 @@ struct RunSummary {
             return Sentence(
                 text: "\(part(down)) had full service again only after the window. No answer was wrong.", tone: .doubt)
         }
+        if down > 0, records.count(where: \.endsInFurtherOutage) == down {
+            return Sentence(
+                text: "\(part(down)) served after the last fault, but ended in an outage. No answer was wrong.",
+                tone: .doubt)
+        }
         if down > 0 {
             return Sentence(text: "\(part(down)) ended before service was back. No answer was wrong.", tone: .doubt)
         }

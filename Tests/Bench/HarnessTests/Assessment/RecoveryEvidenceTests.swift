@@ -73,6 +73,13 @@ struct RecoveryEvidenceTests {
         #expect(seen.assessed.validity.notes.contains { $0.contains("--duration 14s") })
     }
 
+    @Test(
+        "an outage at the end is told from one that has lasted since the faults", arguments: [1_000, 3_000] as [UInt64])
+    func furtherOutage(from: UInt64) throws {
+        let record = try ObservedTrial.refusingWrites(from..<4_000).assessed
+        #expect(record.endsWithoutService && record.endsInFurtherOutage == (from == 3_000), "\(record.validity)")
+    }
+
     @Test("a checker that lacks evidence while a node is dead advises a restart")
     func advice() throws {
         var seen = try ObservedTrial.observations(faults: ["1s kill 0"]) { $1 < 1_020 ? .answered : .failed(.timedOut) }
