@@ -123,9 +123,10 @@ struct FaultSentenceTests {
         }
         let (closed, text) = try await run("\(line) --think 1ms")
         #expect(bounds(closed) == [false, true, false] && text.contains("a closed loop hides a stall"), "\(text)")
+        let advised = try #require(text.firstMatch(of: #/--rate (\d00) in place of --think shows it/#), "\(text)").1
         let result = try Threshold(parsing: "p99 > 50ms").judge(closed, as: .failIf)
         #expect(!result.hasPassed && result.words.contains("--rate"))
-        #expect(bounds(try await run("\(line) --rate 1000").record) == [false, false, false])
+        #expect(bounds(try await run("\(line) --rate \(advised)").record) == [false, false, false])
     }
 
     @Test("the lost leader of a partition counts, and a leader after a split or a move doesn't")

@@ -87,6 +87,18 @@ struct FirstFault {
         return worst.nanoseconds <= longest.nanoseconds ? longest.kind : nil
     }
 
+    /// The heal, resume or restart that came last before ``worstOutage``; nil if a fault of another kind did.
+    var endingBeforeWorstOutage: FaultRecord? {
+        let least = max(record.usualOutageNanoseconds, OutageRecord.noteworthyNanoseconds)
+        let whole = (record.sides.first ?? []).filter { !$0.since.isEmpty }.flatMap { $0.outages ?? [] }
+        let all = whole + [record.partialOutage].compactMap(\.self)
+        guard let longest = all.max(by: { $0.nanoseconds < $1.nanoseconds }), longest.nanoseconds > least,
+            worstOutage?.nanoseconds == longest.nanoseconds
+        else { return nil }
+        let latest = record.faults.last { $0.happenedAfterNanoseconds ?? .max <= longest.fromNanoseconds }
+        return latest?.form?.isEnding == true ? latest : nil
+    }
+
     /// Whether a further fault struck during ``outage``, and so may have prolonged it.
     var isOutageProlonged: Bool {
         guard let longest = sides.first?.flatMap({ $0.outages ?? [] }).max(by: { $0.nanoseconds < $1.nanoseconds }),

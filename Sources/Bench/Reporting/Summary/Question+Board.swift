@@ -70,7 +70,8 @@ extension Question {
             }
         }
         guard !hidesStall else {
-            return ["These can't be compared, because a waiting client sends nothing. --rate shows the outage."]
+            let flag = OpenLoopAdvice.flag(for: contest.rows)
+            return ["These can't be compared, because a waiting client sends nothing. \(flag) shows the outage."]
         }
         guard plan.faults.isEmpty, contest.hasSeveralSystems else { return [] }
         let isAsked = conclusion.figure.title == Figure.fairness.title
@@ -85,7 +86,8 @@ extension Question {
     private func bars(_ marks: inout DoubtMarks) -> Board {
         let (figures, labels) = (figures, RowLabels(contest.rows))
         let conclusion = Conclusion(contest: contest, labels: labels, figure: figures[0])
-        let objection = figures[0].unendedWords == nil ? nil : SyncHold.objection(toRanking: contest.rows, labels)
+        let includesHold = figures[0].unendedWords != nil || figures[0].metric?.hasPrefix("latency_") == true
+        let objection = includesHold ? SyncHold.objection(toRanking: contest.rows, labels) : nil
         let winner = objection == nil ? conclusion.winner : nil
         func order(_ row: ResultRow) -> (Int, Double) {
             guard let reading = figures[0].reading(of: row) else { return (2, 0) }

@@ -64,7 +64,8 @@ struct SingleRun {
         if let missed = outage.missed { return [Sentence(text: missed, tone: .doubt)] }
         let hasAnomalies = Figure.anomalies.reading(of: row)?.high ?? 0 > 0 && !row.verdict.isViolated
         let texts = [
-            row.firstFault.map { effect(of: $0, unlessHarmless: outage.noOutage) }, kindOfOutage, lostRequests,
+            row.firstFault.map { effect(of: $0, unlessHarmless: outage.noOutage) }, kindOfOutage, outageAfterEnding,
+            lostRequests,
             hiddenStall, laterFaults, outage.overload,
             hasAnomalies ? conclusion(.anomalies).anomalies.map { "\($0) Its promise allows that." } : nil,
             wrongSums, leaseOfViolation,
@@ -72,11 +73,17 @@ struct SingleRun {
         return texts.compactMap(\.self).map { Sentence(text: $0) }
     }
 
+    private var outageAfterEnding: String? {
+        FirstFault(record)?.endingBeforeWorstOutage.map { "The longest outage began only after '\($0.fault)'." }
+    }
+
     private var hidesStall: Bool { row.repetitions.contains { $0.hidesStall(atQuantile: 0.99) } }
 
     /// Explains a tail of the latency that is far shorter than the outage.
     private var hiddenStall: String? {
-        hidesStall ? "p99 leaves the outage out, because a waiting client sends nothing. --rate shows it." : nil
+        guard hidesStall else { return nil }
+        let flag = OpenLoopAdvice.flag(for: [row])
+        return "p99 leaves the outage out, because a waiting client sends nothing. \(flag) shows it."
     }
 
     /// Explains a tail of the latency that is far longer than the outage.

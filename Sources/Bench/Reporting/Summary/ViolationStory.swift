@@ -185,6 +185,9 @@ struct ViolationStory {
             let hint = "The loss of power may have taken a write that was acknowledged, or that an answer had shown. "
             table.caption = (hint + table.caption).trimmed
         }
+        if events.contains(where: { $0.startNanoseconds < example.windowStartNanoseconds ?? 0 }) {
+            table.caption = ("Negative times are before the window. " + table.caption).trimmed
+        }
         if let hint = hintOnFurtherUsers { table.caption = (hint + table.caption).trimmed }
         if record.hasQuietRepeat {
             let hint = "This happened after the window, when \(record.wordsOfQuietRepeat). "

@@ -40,6 +40,34 @@ struct SummaryTests {
         let board = try #require(records.boards.first)
         let holds = "before the loss: 400 ms with always, 1.00 ms with everysec."
         #expect(board.conclusion.hasSuffix(holds) == (milliseconds == 400))
+        let asked = records.map { $0.with { $0.plan.givenAnswer = "latency_p99_ns" } }
+        let ofLatency = try #require(asked.boards.first)
+        #expect(ofLatency.columns.first?.contains("p99") == true)
+        #expect(ofLatency.conclusion.hasSuffix(holds) == (milliseconds == 400))
+    }
+
+    @Test("an outage that began after a fault's end isn't put down to the fault", arguments: [UInt64(300), 850])
+    func outageAfterEnding(from: UInt64) throws {
+        let record = try TrialRecord.made("raft").struck("kill 0", as: "kill 0", role: nil, outage: 0).with {
+            var ending = $0.availability[0]
+            ending.since = "restart 0"
+            (ending.fromNanoseconds, ending.toNanoseconds) = (.milliseconds(800), .seconds(1))
+            $0.availability.append(ending)
+            let outage = OutageRecord(.milliseconds(from) ..< .milliseconds(from + 100), hasFailures: true)
+            $0.availability[0].outages = from < 800 ? [outage] : []
+            $0.availability[1].outages = from < 800 ? [] : [outage]
+        }
+        #expect([record].glance.contains("began only after 'restart 0'") == (from > 800), "\([record].glance)")
+    }
+
+    @Test("negative times in a violation's story are explained", arguments: [UInt64(1), 3])
+    func negativeTimes(start: UInt64) throws {
+        let event = Counterexample.Event(
+            actor: "client 0", label: "put k", startNanoseconds: .seconds(start), endNanoseconds: .seconds(4))
+        var example = Counterexample(summary: "lost", events: [event])
+        example.windowStartNanoseconds = .seconds(2)
+        let glance = [TrialRecord.made("raft").judged(.violated(example))].glance
+        #expect(glance.contains("Negative times are before the window") == (start == 1), "\(glance)")
     }
 
     @Test(

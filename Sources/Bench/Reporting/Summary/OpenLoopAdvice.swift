@@ -1,0 +1,15 @@
+import Foundation
+import Records
+
+/// The flag that shows a stall which a closed loop hides from these rows' percentiles.
+enum OpenLoopAdvice {
+    /// The rate is round, and at most half of the lowest throughput, so that each system can work off its backlog.
+    static func flag(for rows: [ResultRow]) -> String {
+        let lowest = rows.compactMap(Figure.throughput.value).min() ?? 0
+        let half = min(max(1, lowest / 2), 1e6)
+        let unit = pow(10, log10(half).rounded(.down))
+        let rate = Int((half / unit).rounded(.down) * unit)
+        guard rows.allSatisfy({ $0.plan.population == nil }) else { return "--rate \(rate) in place of --population" }
+        return "--rate \(rate)" + (rows.allSatisfy(\.plan.think.isNone) ? "" : " in place of --think")
+    }
+}
