@@ -115,6 +115,12 @@ struct FaultSentenceTests {
         #expect(try #require(run.records.first).faults[0].happenedAfterNanoseconds == nil)
     }
 
+    @Test("a rate isn't advised for the stall of a client that is cut off")
+    func cutClient() async throws {
+        let (_, text) = try await run("unreplicated --clients 2 --think 1ms --fault '1s partition c0|rest for 2s'")
+        #expect(text.contains("a waiting client sends nothing") && !text.contains("--rate"), "\(text)")
+    }
+
     @Test("a closed loop's percentile is a lower bound if it hides a pause")
     func hiddenPause() async throws {
         let line = "unreplicated --clients 1 --duration 2s --fault '1s pause 0; 1400ms resume 0'"

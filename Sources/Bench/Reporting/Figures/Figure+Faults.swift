@@ -21,6 +21,24 @@ extension Figure {
         FirstFault($0)?.worstOutage
     }.with { ($0.unendedWords, $0.shortNoun, $0.adjective) = ("no end of the outage was seen", "the outage", "long") }
 
+    /// ``worstOutage`` for a comparison in which it has hit only some operations. The other figure stands beside it.
+    static let outageOfSome = worstOutage.with {
+        ($0.heading, $0.shortNoun) = ("some unserved for", "the outage of some operations")
+    }
+    static let outageOfAll = outages("none served for", "the longest time without any service") { record in
+        FirstFault(record)?.longestWholeOutage.map {
+            Outage(nanoseconds: $0.nanoseconds, isUnended: $0.end == .window, isLowerBound: $0.end == .idle)
+        }
+    }.with { ($0.shortNoun, $0.adjective) = ("the outage of all operations", "long") }
+
+    /// The part of an outage that isn't coordbench's own ``SyncHold``; nil if service didn't return.
+    static let outageAfterLoss = outages("back after", "the time from the loss until full service") { record in
+        guard FirstFault(record)?.worstOutage?.isLowerBound == false else { return nil }
+        return SyncHold(in: record, partialOutage: record.partialOutage)?.outageOfLoss.map {
+            Outage(nanoseconds: $0, isUnended: false)
+        }
+    }.with { ($0.shortNoun, $0.adjective) = ("the outage after the loss", "long") }
+
     static let recovery = outages("recovers after", "the time from the last fault until goodput was back", \.recovery)
         .with {
             ($0.unendedWords, $0.shortNoun, $0.adjective) = ("service wasn't back by the end", "recovery", "long")

@@ -166,7 +166,7 @@ struct Figure: Sendable {
         let range = "\(format(reading.low)) – \(format(reading.high))"
         var cell = Table.Cell(text: reading.text, detail: row.repetitions.count > 1 ? range : "")
         if let quantile, row.repetitions.contains(where: { $0.hidesStall(atQuantile: quantile) }) {
-            cell.footnote = PercentileText.hiddenStall
+            cell.footnote = PercentileText.hiddenStall(in: row.plan)
         }
         return cell
     }

@@ -87,15 +87,17 @@ struct FirstFault {
         return worst.nanoseconds <= longest.nanoseconds ? longest.kind : nil
     }
 
-    /// The heal, resume or restart that came last before ``worstOutage``; nil if a fault of another kind did.
-    var endingBeforeWorstOutage: FaultRecord? {
+    /// The longest time after any fault in which no operation of the main side was served.
+    var longestWholeOutage: OutageRecord? {
+        let all = (record.sides.first ?? []).filter { !$0.since.isEmpty }.flatMap { $0.outages ?? [] }
+        return all.filter { $0.kind == nil }.max { $0.nanoseconds < $1.nanoseconds }
+    }
+
+    /// The heal, resume or restart that came last before ``longestWholeOutage``; nil if a fault of another kind did.
+    var endingBeforeWholeOutage: FaultRecord? {
         let least = max(record.usualOutageNanoseconds, OutageRecord.noteworthyNanoseconds)
-        let whole = (record.sides.first ?? []).filter { !$0.since.isEmpty }.flatMap { $0.outages ?? [] }
-        let all = whole + [record.partialOutage].compactMap(\.self)
-        guard let longest = all.max(by: { $0.nanoseconds < $1.nanoseconds }), longest.nanoseconds > least,
-            worstOutage?.nanoseconds == longest.nanoseconds
-        else { return nil }
-        let latest = record.faults.last { $0.happenedAfterNanoseconds ?? .max <= longest.fromNanoseconds }
+        guard let outage = longestWholeOutage, outage.nanoseconds > least else { return nil }
+        let latest = record.faults.last { $0.happenedAfterNanoseconds ?? .max <= outage.fromNanoseconds }
         return latest?.form?.isEnding == true ? latest : nil
     }
 

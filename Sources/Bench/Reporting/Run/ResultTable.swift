@@ -112,8 +112,11 @@ struct ResultTable {
 
 /// A latency percentile in words.
 enum PercentileText {
-    static let hiddenStall = "≥: a closed loop hides a stall from its percentiles; --rate shows it"
     static let unserved = "≥: a lower bound, because some operations weren't served within the window"
+
+    static func hiddenStall(in plan: PlannedTrial) -> String {
+        "≥: a closed loop hides a stall from its percentiles" + (OpenLoopAdvice.helps(plan) ? "; --rate shows it" : "")
+    }
 
     /// Formats a percentile with its interval, or returns nil if there are no samples.
     ///
@@ -123,7 +126,7 @@ enum PercentileText {
         guard let value = row.operation.latency(atQuantile: quantile) else { return nil }
         let point = HumanUnits.duration(Double(value.nanoseconds))
         if row.hidesStall(atQuantile: quantile) {
-            return Table.Cell(text: "≥ \(point)", detail: "hides a stall", footnote: hiddenStall)
+            return Table.Cell(text: "≥ \(point)", detail: "hides a stall", footnote: hiddenStall(in: row.plan))
         }
         if row.isCutShort(atQuantile: quantile) { return Table.Cell(text: "≥ \(point)", footnote: unserved) }
         switch row.operation.interval(ofQuantile: quantile) {

@@ -61,6 +61,20 @@ extension Question {
         return contest.rows.contains { $0.repetitions.contains { $0.hidesStall(atQuantile: quantile) } }
     }
 
+    private var isOfLatency: Bool { figures[0].metric?.hasPrefix("latency_") == true }
+
+    /// Says that the answer includes coordbench's own hold of syncs; nil if that is no matter.
+    private var objectionOfHold: String? {
+        guard figures[0].unendedWords != nil || isOfLatency else { return nil }
+        return SyncHold.objection(toRanking: contest.rows, RowLabels(contest.rows))
+    }
+
+    /// Bars would rank figures that can't be compared.
+    private var hasBars: Bool {
+        let areBounds = contest.rows.allSatisfy { figures[0].reading(of: $0)?.certainty == .lowerBound }
+        return !hidesStall && objectionOfHold == nil && !(isOfLatency && areBounds && !plan.faults.isEmpty)
+    }
+
     /// An unfair row, and the cost that differs most.
     private func remarks(on conclusion: Conclusion) -> [String] {
         // A badly balanced ring may move the fewest keys.
@@ -69,9 +83,16 @@ extension Question {
                 $0 != conclusion.sentence
             }
         }
+        if objectionOfHold != nil { return isOfLatency ? ["Compare latency in a run without a loss of power."] : [] }
         guard !hidesStall else {
-            let flag = OpenLoopAdvice.flag(for: contest.rows)
-            return ["These can't be compared, because a waiting client sends nothing. \(flag) shows the outage."]
+            let advice = OpenLoopAdvice.flag(for: contest.rows).map { " \($0) shows the outage." } ?? ""
+            return ["These can't be compared, because a waiting client sends nothing." + advice]
+        }
+        if figures.contains(where: { $0.title == Figure.outageOfAll.title }) {
+            let longest = contest.rows.compactMap(Figure.outageOfAll.value).max() ?? 0
+            guard longest > Double(OutageRecord.noteworthyNanoseconds) else { return [] }
+            let ofAll = Conclusion(contest: contest, labels: conclusion.labels, figure: .outageOfAll)
+            return [ofAll.sentence].filter { $0 != conclusion.sentence }
         }
         guard plan.faults.isEmpty, contest.hasSeveralSystems else { return [] }
         let isAsked = conclusion.figure.title == Figure.fairness.title
@@ -86,8 +107,7 @@ extension Question {
     private func bars(_ marks: inout DoubtMarks) -> Board {
         let (figures, labels) = (figures, RowLabels(contest.rows))
         let conclusion = Conclusion(contest: contest, labels: labels, figure: figures[0])
-        let includesHold = figures[0].unendedWords != nil || figures[0].metric?.hasPrefix("latency_") == true
-        let objection = includesHold ? SyncHold.objection(toRanking: contest.rows, labels) : nil
+        let objection = objectionOfHold
         let winner = objection == nil ? conclusion.winner : nil
         func order(_ row: ResultRow) -> (Int, Double) {
             guard let reading = figures[0].reading(of: row) else { return (2, 0) }
@@ -97,7 +117,7 @@ extension Question {
         let keepsOrder = !contest.hasSeveralSystems && plan.faults.isEmpty
         let ordered = keepsOrder ? contest.rows : contest.rows.sorted { order($0) < order($1) }
         let rows = sweep?.lines[0].rows ?? Array(ordered.prefix(Self.mostRows))
-        let largest = hidesStall ? 0 : (rows + neighbours).compactMap(figures[0].value).max() ?? 0
+        let largest = hasBars ? (rows + neighbours).compactMap(figures[0].value).max() ?? 0 : 0
         // A long promise has no room here. The sentence names it if the winner's is weaker.
         let made = Set(rows.compactMap { $0.records[0].promise })
         let promises =
@@ -108,7 +128,8 @@ extension Question {
             guard promises else { return texts }
             return figures[0].eventWords == nil ? texts + [promise] : [texts[0], promise] + texts.dropFirst()
         }
-        let hasSeries = figures[0].unendedWords != nil || (rows.count == 1 && plan.subject.hasConnections)
+        let isOutage = figures[0].unendedWords != nil || figures[0].title == Figure.outageAfterLoss.title
+        let hasSeries = isOutage || (rows.count == 1 && plan.subject.hasConnections)
         let more = contest.rows.count - rows.count
         let marginWidth = rows.map { figures[0].marginText(of: $0).count }.max() ?? 0
         let essential = figures.lastIndex { figure in essentialFigures.contains { $0.title == figure.title } } ?? 0

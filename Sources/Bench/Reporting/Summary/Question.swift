@@ -104,7 +104,7 @@ struct Question {
             let isRepeated = plan.faults.allSatisfy { $0.origin != nil }
             own =
                 ofOrder + (plan.retryText == nil ? [] : [.recovery])
-                + (isRepeated ? Figure.ofRepeatedFaults : [.worstOutage, .usualOutage, .hold])
+                + (isRepeated ? Figure.ofRepeatedFaults : outageFigures + [.usualOutage, .hold])
                 + [.redundancyRestored, .blocked, .staleReads, .minorityOutage, .errors] + own
         } else if !contest.overloaded.isEmpty {
             own.insert(.throughput, at: 0)
@@ -115,11 +115,26 @@ struct Question {
             figure.isShown(for: contest.rows)
                 && contest.rows.contains { figure.reading(of: $0)?.certainty != .tooFewSamples }
         }
-        let all = ([given].compactMap(\.self) + shown).orderedGroups(by: \.title).map(\.members[0])
+        let asked = given?.title == Figure.worstOutage.title ? outageFigures : [given].compactMap(\.self)
+        let all = (asked + shown).orderedGroups(by: \.title).map(\.members[0])
         let chosen = all.isEmpty ? [essentialFigures.first ?? .throughput] : all.prefix(Self.mostFigures)
         // A count of broken exclusions outranks the family's own figures.
         let first = [chosen[0]] + (essentialFigures.isEmpty ? [] : chosen.filter(\.hidesZero))
         return (first + essentialFigures + chosen).orderedGroups(by: \.title).map(\.members[0])
+    }
+
+    /// A single row has sentences that tell the parts of its outage apart. A comparison needs columns.
+    private var outageFigures: [Figure] {
+        let rows = contest.rows
+        guard rows.count > 1 else { return [.worstOutage] }
+        if SyncHold.objection(toRanking: rows, RowLabels(rows)) != nil {
+            let areBack = rows.allSatisfy { row in
+                row.repetitions.allSatisfy { Figure.outageAfterLoss.reading(of: ResultRow(repetitions: [$0])) != nil }
+            }
+            return areBack ? [.outageAfterLoss, .worstOutage.with { $0.heading = "with our hold" }] : [.worstOutage]
+        }
+        let isPartial = rows.contains { $0.records.contains { $0.partialOutage != nil } }
+        return isPartial ? [.outageOfSome, .outageOfAll] : [.worstOutage]
     }
 
     /// The figures that no width drops, besides the answer.

@@ -74,7 +74,9 @@ struct SingleRun {
     }
 
     private var outageAfterEnding: String? {
-        FirstFault(record)?.endingBeforeWorstOutage.map { "The longest outage began only after '\($0.fault)'." }
+        FirstFault(record)?.endingBeforeWholeOutage.map {
+            "The longest time without any service began only after '\($0.fault)'."
+        }
     }
 
     private var hidesStall: Bool { row.repetitions.contains { $0.hidesStall(atQuantile: 0.99) } }
@@ -82,8 +84,8 @@ struct SingleRun {
     /// Explains a tail of the latency that is far shorter than the outage.
     private var hiddenStall: String? {
         guard hidesStall else { return nil }
-        let flag = OpenLoopAdvice.flag(for: [row])
-        return "p99 leaves the outage out, because a waiting client sends nothing. \(flag) shows it."
+        let advice = OpenLoopAdvice.flag(for: [row]).map { " \($0) shows it." } ?? ""
+        return "p99 leaves the outage out, because a waiting client sends nothing." + advice
     }
 
     /// Explains a tail of the latency that is far longer than the outage.
@@ -149,8 +151,7 @@ struct SingleRun {
 
     /// Says which operations had the longest outage, if others were served in it.
     private var kindOfOutage: String? {
-        let struck = (record.sides.first ?? []).filter { !$0.since.isEmpty }.flatMap { $0.outages ?? [] }
-        let whole = struck.filter { $0.kind == nil }.map(\.nanoseconds).max() ?? 0
+        let whole = FirstFault(record)?.longestWholeOutage?.nanoseconds ?? 0
         let silence =
             whole > OutageRecord.noteworthyNanoseconds
             ? " The longest time without any service was \(HumanUnits.duration(Double(whole)))." : ""

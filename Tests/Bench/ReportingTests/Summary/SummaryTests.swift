@@ -26,7 +26,9 @@ struct SummaryTests {
         #expect([record].glance.contains("two holders after a lease") == (count > 0))
     }
 
-    @Test("outages aren't ranked if much of one is coordbench's own hold", arguments: [UInt64(1), 400])
+    @Test(
+        "a comparison leaves coordbench's own hold out of outages, and ranks no latency that has it",
+        arguments: [UInt64(1), 400])
     func hold(milliseconds: UInt64) throws {
         let records = try [("always", 500), ("everysec", 100)].map { (name: String, outage: UInt64) in
             try TrialRecord.made(name).struck("power-off 0", as: "power-off 0", role: nil, outage: outage * 1_000_000)
@@ -39,11 +41,29 @@ struct SummaryTests {
         }
         let board = try #require(records.boards.first)
         let holds = "before the loss: 400 ms with always, 1.00 ms with everysec."
-        #expect(board.conclusion.hasSuffix(holds) == (milliseconds == 400))
+        let expected = milliseconds == 400 ? ["99.0 ms", "100 ms"] : ["100 ms", "500 ms"]
+        #expect(board.rows.map(\.cells[0]) == expected, "\(board.conclusion)")
         let asked = records.map { $0.with { $0.plan.givenAnswer = "latency_p99_ns" } }
         let ofLatency = try #require(asked.boards.first)
         #expect(ofLatency.columns.first?.contains("p99") == true)
         #expect(ofLatency.conclusion.hasSuffix(holds) == (milliseconds == 400))
+        #expect(ofLatency.rows.allSatisfy { $0.share == nil } == (milliseconds == 400))
+    }
+
+    @Test("a comparison tells the outage of some operations from that of all")
+    func partialOutages() throws {
+        let records = try [("quick", 100, 650), ("slow", 300, 500)].map { (name: String, all: UInt64, some: UInt64) in
+            try TrialRecord.made(name).struck("kill 0", as: "kill 0", role: nil, outage: .milliseconds(all)).with {
+                let start = UInt64.milliseconds(300)
+                $0.availability[0].outages = [OutageRecord(start..<start + .milliseconds(all), hasFailures: true)]
+                let partial = OutageRecord(start..<start + .milliseconds(some), hasFailures: true)
+                $0.disruptions = DisruptionRecord(outages: [], partialOutages: [partial], leaders: [], inDoubt: 0)
+            }
+        }
+        let board = try #require(records.boards.first)
+        #expect(board.columns.prefix(2) == ["some unserved for", "none served for"])
+        #expect(board.conclusion.hasPrefix("The outage of some operations was 1.3 times as long with quick"))
+        #expect(board.remarks.first?.hasPrefix("The outage of all operations was 3") == true, "\(board.remarks)")
     }
 
     @Test("an outage that began after a fault's end isn't put down to the fault", arguments: [UInt64(300), 850])
