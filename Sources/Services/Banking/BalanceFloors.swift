@@ -10,6 +10,8 @@ struct BalanceFloors: Sendable {
     private static let undoing = UInt64.milliseconds(250)
 
     private var floors: [Int64]
+    /// These ask for too much on purpose. No income follows, so their final balances show an overdraft.
+    private let spent: Range<Int>
     /// When each account may have held such money, since the last check.
     private var windows: [Int: [(start: UInt64, end: UInt64)]] = [:]
     private(set) var exposed: Set<UInt32> = []
@@ -18,12 +20,17 @@ struct BalanceFloors: Sendable {
     /// The accounts that may have spent such money. No relay can test how it is undone.
     private(set) var exposedToUnanswered: Set<UInt32> = []
 
-    init(opening: [Int64]) { floors = opening }
+    /// - Parameter spent: the accounts of the ``Spender``s.
+    init(opening: [Int64], spent: Range<Int>) {
+        floors = opening
+        self.spent = spent
+    }
 
     mutating func note(aborted transfer: TransferRecord) {
         let window = (transfer.invokedNanoseconds, transfer.returnedNanoseconds &+ Self.undoing)
         transfer.forEachChange { account, amount in
-            if amount > 0, !exposed.contains(UInt32(account)) { windows[account, default: []].append(window) }
+            guard amount > 0, !exposed.contains(UInt32(account)), !spent.contains(account) else { return }
+            windows[account, default: []].append(window)
         }
     }
 

@@ -9,6 +9,7 @@ import Verification
 public struct BankJudge: HistoryJudge {
     private let promise: TransactionPromise
     private let accounts: Int
+    private let spentAccounts: Range<Int>
     private let salt: UInt32
     private let shapes: [TransferShape]
     /// The opening balances, changed by the committed transfers that were dropped.
@@ -53,6 +54,7 @@ public struct BankJudge: HistoryJudge {
     public init(options: WorkloadOptions, promise: TransactionPromise) {
         self.promise = promise
         accounts = BankSource.accounts(options)
+        spentAccounts = BankSource.spentAccounts(options)
         salt = BankSource.salt(options)
         shapes = TransferShape.special(in: options)
         final = Array(repeating: nil, count: accounts)
@@ -189,7 +191,7 @@ public struct BankJudge: HistoryJudge {
         guard unread == 0 else { return }
         let total = balances.reduce(0, &+)
         halfDone = HalfDoneTransfers(total: total)
-        funds = FundsEvidence(opening: balances, promise: promise, isForeign: true)
+        funds = FundsEvidence(opening: balances, promise: promise, isForeign: true, spent: spentAccounts)
         refusals = RefusalEvidence(opening: balances, promise: promise, salt: salt)
         if let scope { refusals.secondTries.adopt(scope, shapes: shapes) }
         isolation = IsolationEvidence(total: total)

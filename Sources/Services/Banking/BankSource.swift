@@ -81,7 +81,7 @@ public struct BankSource: OperationSource {
     }
 
     /// The accounts of the ``Spender``s, between those of the load and the quiet ones.
-    private static func spentAccounts(_ options: WorkloadOptions) -> Range<Int> {
+    static func spentAccounts(_ options: WorkloadOptions) -> Range<Int> {
         let end = quietAccounts(options).lowerBound
         return end - (options.spentAccounts ?? 0)..<end
     }

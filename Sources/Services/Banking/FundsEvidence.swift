@@ -29,13 +29,15 @@ struct FundsEvidence: Sendable {
     var hasUntestedAborts = false
     var doubtOfRelays: String?
 
-    /// - Parameter isForeign: whether the bank may take money back by force. Our own sagas wait for it.
-    init(opening: [Int64], promise: TransactionPromise, isForeign: Bool) {
+    /// - Parameters:
+    ///   - isForeign: whether the bank may take money back by force. Our own sagas wait for it.
+    ///   - spent: the accounts of the ``Spender``s.
+    init(opening: [Int64], promise: TransactionPromise, isForeign: Bool, spent: Range<Int> = 0..<0) {
         let compensates = promise.atomicity == .compensated
         let undoubted: BalanceCeilings.AbortedMoney = isForeign ? .never : .untilAnswer
         ceilings = BalanceCeilings(opening: opening, abortedMoney: compensates ? .always : .never)
         doubtingCeilings = compensates ? BalanceCeilings(opening: opening, abortedMoney: undoubted) : nil
-        floors = compensates && isForeign ? BalanceFloors(opening: opening) : nil
+        floors = compensates && isForeign ? BalanceFloors(opening: opening, spent: spent) : nil
         total = opening.reduce(0) { $0 &+ max(0, $1) }
         debts = Dictionary(uniqueKeysWithValues: zip(0..., opening).filter { $0.1 < 0 })
     }

@@ -1,9 +1,10 @@
 import ProtocolKit
 
-/// A user whose two accounts take turns to pay each other all that they have.
+/// A user with two small accounts, of which the richer one pays the other.
 ///
-/// A recovery may forget that a prepared transfer has reserved its money. So a payment without an answer is sent again
-/// at once. If both commit, the payer ends below zero, because the user then moves on to two fresh accounts.
+/// A recovery may forget that a prepared transfer has reserved its money. So after a payment without an answer, the
+/// payer at once asks for nearly all that it had. If both commit, it ends below zero, because the user then moves on to
+/// two fresh accounts. A recovery may also repeat a debit, so the payer can afford each usual payment twice.
 struct Spender: Sendable {
     struct Payment: Equatable {
         let from: Int
@@ -14,6 +15,10 @@ struct Spender: Sendable {
     /// Each bank takes a transfer of all the money of two such accounts.
     static let openingBalance = BankSource.largestAmount / 2
 
+    /// They differ, so that lost payments don't cancel out. They are even, as a loss of power needs.
+    private static let amounts: [Int64] = [12, 22, 16, 24, 14, 20, 18]
+    /// What a payer in doubt leaves. A loss of power makes some amounts odd, so its balance isn't known exactly.
+    private static let margin: Int64 = 6
     private static let mostSpenders = 48
     /// The final balances must tell which of them have committed.
     private static let mostDoubts = 4
@@ -21,6 +26,7 @@ struct Spender: Sendable {
     /// It uses the first two.
     private var accounts: Range<Int>
     private var balanceOfFirst = Self.openingBalance
+    private var committed = 0
     private var doubts = 0
     private var underWay: (id: UInt64, payment: Payment)?
 
@@ -34,7 +40,7 @@ struct Spender: Sendable {
         accounts = all.dropFirst(user * count).prefix(count)
     }
 
-    /// Whether a payment is to be sent again.
+    /// Whether a payment has got no answer.
     var isInDoubt: Bool { doubts > 0 || underWay != nil }
 
     /// Nil once it has used all its accounts.
@@ -43,10 +49,11 @@ struct Spender: Sendable {
         if let lost = underWay { note(.indeterminate(.timedOut), of: lost.id) }
         guard accounts.count >= 2 else { return nil }
         let (first, second) = (accounts.lowerBound, accounts.lowerBound + 1)
-        let payment =
-            balanceOfFirst > 0
-            ? Payment(from: first, to: second, amount: balanceOfFirst)
-            : Payment(from: second, to: first, amount: 2 * Self.openingBalance)
+        let balanceOfSecond = 2 * Self.openingBalance - balanceOfFirst
+        let (from, to) = balanceOfFirst >= balanceOfSecond ? (first, second) : (second, first)
+        let nearlyAll = max(balanceOfFirst, balanceOfSecond) - Self.margin
+        let amount = doubts > 0 ? nearlyAll : Self.amounts[committed % Self.amounts.count]
+        let payment = Payment(from: from, to: to, amount: amount)
         underWay = (id, payment)
         return payment
     }
@@ -56,6 +63,7 @@ struct Spender: Sendable {
         switch completion {
         case .answered(.committed) where doubts > 0, .answered(.aborted(.insufficientFunds)) where doubts > 0: moveOn()
         case .answered(.committed):
+            committed += 1
             balanceOfFirst += payment.from == accounts.lowerBound ? -payment.amount : payment.amount
         case .answered(.aborted), .failed: break
         case .answered(.values), .indeterminate:

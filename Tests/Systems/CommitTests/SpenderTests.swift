@@ -1,5 +1,6 @@
 import ProtocolKit
 import Testing
+import Verification
 import Workload
 
 @testable import Banking
@@ -23,11 +24,11 @@ struct SpenderTests {
     }
 
     @Test(
-        "a payment without an answer comes again, and then its payer gets no more money",
+        "after a payment without an answer its payer asks for nearly all, and then gets no more money",
         arguments: [
-            ("ccc", "10:50 11:100 10:100"), ("c?-acc", "10:50 11:100 11:100 11:100 11:100 12:50"),
-            ("?fc", "10:50 10:50 12:50"), ("????c", "10:50 10:50 10:50 10:50 12:50"),
-            ("ca-fcc", "10:50 11:100 11:100 11:100 11:100 10:100"),
+            ("ccc", "10:12 11:22 10:16"), ("c?-acc", "10:12 11:22 11:56 11:56 11:56 12:22"),
+            ("?fc", "10:12 10:44 12:12"), ("????c", "10:12 10:44 10:44 10:44 12:12"),
+            ("ca-fcc", "10:12 11:22 11:22 11:22 11:22 10:16"),
         ])
     func payments(answers: String, expected: String) throws {
         var source = try source(user: 0, users: 4)
@@ -45,7 +46,7 @@ struct SpenderTests {
     }
 
     @Test(
-        "it audits as the mix says, but not before it has sent a payment again", arguments: ["c", "?"] as [Character])
+        "it audits as the mix says, but not while a payment is in doubt", arguments: ["c", "?"] as [Character])
     func audits(answer: Character) throws {
         var options = try options()
         options.mix = try OperationMix(parsing: "transfer=1,audit=9")
@@ -55,6 +56,35 @@ struct SpenderTests {
         _ = source.followUp(payment, try #require(Self.answers[answer]))
         let next = (0..<3).map { _ in source.next() }
         #expect(next.contains(.audit) == (answer == "c"))
+    }
+
+    @Test("a payer can afford each usual payment twice, so a check of funds hides no repeated debit")
+    func affordable() throws {
+        var source = try source(user: 0, users: 4)
+        var balances: [UInt32: Int64] = [10: 50, 11: 50]
+        for _ in 0..<200 {
+            let operation = source.next()
+            guard case .transfer(_, let from, let to, _, let amount) = operation else { continue }
+            #expect(try #require(balances[from]) >= 2 * amount)
+            balances[from]? -= amount
+            balances[to]? += amount
+            _ = source.followUp(operation, .answered(.committed))
+        }
+    }
+
+    @Test("a saga isn't doubted because a spender has asked for too much", arguments: [0..<0, 0..<2])
+    func exposure(spent: Range<Int>) {
+        func transfer(from: UInt32, _ amount: Int64, _ outcome: TransferRecord.Outcome, at time: UInt64)
+            -> TransferRecord
+        {
+            TransferRecord(
+                transaction: time, from: from, to: 1 - from, receivers: 1, amount: amount, outcome: outcome, client: 0,
+                invokedNanoseconds: time, returnedNanoseconds: outcome == .indeterminate ? .max : time + 1)
+        }
+        var floors = BalanceFloors(opening: [50, 50], spent: spent)
+        floors.note(aborted: transfer(from: 1, 12, .aborted, at: 0))
+        floors.check(among: [transfer(from: 0, 12, .indeterminate, at: 2), transfer(from: 0, 44, .committed, at: 4)])
+        #expect(floors.exposed == (spent.isEmpty ? [0] : []))
     }
 
     @Test("its accounts open with so little that it needs no large amounts")

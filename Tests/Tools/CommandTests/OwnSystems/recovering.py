@@ -5,6 +5,7 @@
   Both hold at most 64 locks, so that their releases don't always lead to a snapshot.
 - reserving: a bank that logs a transfer, and moves its money a moment later. It is sound.
 - forgetting: after a restart, the transfers that are still to be finished reserve no money.
+- redoing: after a restart, it debits their payers once more, if those can afford that.
 - slow-opening: a sound bank that takes 3 ms to open an account.
 - resetting: a bank whose `open` empties all other accounts.
 """
@@ -32,6 +33,8 @@ def apply(kind, name, value):
         del state["locks"][name]
     elif kind == "open":
         state["balances"].setdefault(name, value)
+    elif kind == "debit":
+        state["balances"][name] -= value
     elif kind == "begin":
         state["unfinished"][name] = value
     else:
@@ -58,7 +61,9 @@ def recover():
             apply(*record)
     if way == "forgetting":
         forgotten.update(state["unfinished"])
-    for name in list(state["unfinished"]):
+    for name, request in list(state["unfinished"].items()):
+        if way == "redoing" and state["balances"][str(request["from"])] >= 2 * request["amount"]:
+            change("debit", str(request["from"]), request["amount"])
         threading.Thread(target=finish, args=(name, 0.5)).start()
 
 
