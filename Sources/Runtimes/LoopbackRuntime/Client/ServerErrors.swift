@@ -36,12 +36,13 @@ public struct ServerErrors: Sendable {
         }
     }
 
-    /// The first three words, up to a digit. What follows may differ from one error to the next.
+    /// The first three words, up to a digit. What follows may differ from one error to the next, but a code doesn't.
     private static func kind(of line: UnsafeRawBufferPointer) -> Slice<UnsafeRawBufferPointer> {
+        let hasCode = line.starts(with: "error ".utf8) || line.starts(with: "HTTP ".utf8)
         var spaces = 0
         return line.prefix(64).prefix { byte in
             if byte == 0x20 { spaces += 1 }
-            return spaces < 3 && !(0x30...0x39).contains(byte)
+            return spaces < 3 && (!(0x30...0x39).contains(byte) || (hasCode && spaces == 1))
         }
     }
 }
