@@ -80,9 +80,11 @@ extension ManagedCluster {
             Pause.milliseconds(200)
             try requireRunning()
         } while !patience.isOver
+        let hint =
+            hosts == nil ? "" : "\n  on hosts, a command reaches its node's ports and files, but not its processes"
         throw DeploymentError(
             describe(member, "wasn't ready \(timeLimit), because '\(key)' didn't succeed")
-                + "\n  the command under \(key): \(trouble ?? "")")
+                + "\n  the command under \(key): \(trouble ?? "")" + hint)
     }
 
     private func requireRunning() throws {
@@ -90,7 +92,7 @@ extension ManagedCluster {
         throw DeploymentError(describe(incident.node, "isn't running: \(incident.end ?? "")"))
     }
 
-    /// Runs a command on a member's host, and ends all that it has left running. Any line that fails ends it.
+    /// Runs a command on a member's host, under `set -e`, and ends all that it has left running.
     ///
     /// - Returns: its status, which is nil if the time ran out, and its output in words.
     private func run(step command: String, at member: Int, _ patience: Patience) throws -> (
