@@ -129,7 +129,9 @@ struct LibraryTests {
         #expect(failure?.contains("'partition c0|rest'") == true, "\(run.result.testDescription)")
     }
 
-    @Test("a sound library survives a fault of its holder", arguments: Tier.sample(1, of: ["pause", "kill"]))
+    @Test(
+        "a sound library survives a fault of its holder", .turn(3, of: 3),
+        arguments: Tier.sample(1, of: ["pause", "kill"]))
     func holder(verb: String) async throws {
         let run = try await OwnSystem.run(
             file("lock", "exclusive", way: "none"),

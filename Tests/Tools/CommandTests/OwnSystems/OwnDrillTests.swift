@@ -70,7 +70,7 @@ struct OwnDrillTests {
         #expect(commands == 0)
     }
 
-    @Test("the repeat waits until the check succeeds again")
+    @Test("the repeat waits until the check succeeds again", .turn(3, of: 3))
     func recovery() async throws {
         // The command makes the next two checks fail, and fails itself until they have.
         let check = "if [ -f sick ]; then mv sick weak; false; else ! rm weak; fi"

@@ -90,7 +90,7 @@ struct ReplicaRecoveryTests {
     @Test(
         "a system that recovers only in part has no verdict",
         arguments: Tier.sample(
-            2,
+            1,
             of: [
                 ("no-repair", cut, "the nodes disagreed"),
                 ("shedding", crash, "the nodes disagreed|node 0 kept failing"),
@@ -201,7 +201,7 @@ struct ReplicaRecoveryTests {
     }
 
     @Test(
-        "a replica that follows must still have all keys", .needs("redis-server"),
+        "a replica that follows must still have all keys", .turn(2, of: 3), .needs("redis-server"),
         arguments: Tier.sample(1, of: [true, false]))
     func partialLoss(losesKey: Bool) async throws {
         let text = """

@@ -400,7 +400,8 @@ struct BystanderServerTests {
 
     @Test(
         "a load on a deposed primary has lost writes, or has no verdict if the new one can't be checked",
-        arguments: [("", "violated"), ("", "no Sentinel names"), ("redis-server-lock", "didn't check the new one")])
+        arguments: Tier.sample(
+            1, of: [("", "violated"), ("", "no Sentinel names"), ("redis-server-lock", "didn't check the new one")]))
     func deposedPrimary(system: String, verdict: String) async throws {
         let isSentinelGone = verdict == "no Sentinel names"
         try await OwnServers.with { own in

@@ -41,7 +41,7 @@ struct ManagedServerTests {
         #expect(answers.contains("NOAUTH") && !answers.contains("PONG"))
     }
 
-    @Test("a lock whose release was lost in a crash of Redis is freed before its lease ends")
+    @Test("a lock whose release was lost in a crash of Redis is freed before its lease ends", .turn(1, of: 3))
     func lostRelease() async throws {
         // The paused server takes the releases, and dies without having read them.
         let faults = "--fault '1s pause 0' --fault '1200ms kill 0' --fault '1300ms restart 0'"
