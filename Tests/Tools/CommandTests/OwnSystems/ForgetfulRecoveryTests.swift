@@ -25,7 +25,7 @@ struct ForgetfulRecoveryTests {
 
     @Test(
         "an unfinished transfer must keep its money reserved, and take it once",
-        arguments: [("reserving", "correct"), ("forgetting", "overdraft"), ("redoing", "atomicity")])
+        arguments: [("reserving", "correct"), ("forgetting", "overdraft"), ("redoing", "conservation")])
     func reservation(way: String, verdict: String) async throws {
         let run = try await run(Self.bank, way: way)
         #expect(run.verdict.hasPrefix(verdict), "\(run.text)")
