@@ -27,6 +27,30 @@ struct UsageTests {
         #expect(result.errors.isEmpty)
     }
 
+    private struct Declaration: Decodable {
+        struct Argument: Decodable { let names: [[String: String]]? }
+
+        let commandName: String
+        let arguments: [Argument]?
+        let subcommands: [Declaration]?
+
+        var withSubcommands: [Declaration] { [self] + (subcommands ?? []).flatMap(\.withSubcommands) }
+    }
+
+    // The argument parser checks this itself only in a plain debug build; see Tests/frontend.
+    @Test("no command has two flags of one name")
+    func uniqueFlags() async throws {
+        struct Dump: Decodable { let command: Declaration }
+        let text = try await Command.run(["--experimental-dump-help"]).output
+        let commands = try JSONDecoder().decode(Dump.self, from: Data(text.utf8)).command.withSubcommands
+        #expect(commands.count > 20)
+        for command in commands {
+            let names = (command.arguments ?? []).flatMap { $0.names ?? [] }
+            let repeated = Dictionary(grouping: names) { $0 }.filter { $0.value.count > 1 }
+            #expect(repeated.isEmpty, "\(command.commandName)")
+        }
+    }
+
     @Test("the command line has a flag for every scenario setting, and shows its default")
     func flagsAndFields() async throws {
         let help = try await Command.run(["run", "--help"]).output
