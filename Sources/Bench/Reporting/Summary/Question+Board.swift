@@ -132,7 +132,6 @@ extension Question {
         let hasSeries = isOutage || (rows.count == 1 && plan.subject.hasConnections)
         let more = contest.rows.count - rows.count
         let marginWidth = rows.map { figures[0].marginText(of: $0).count }.max() ?? 0
-        let essential = figures.lastIndex { figure in essentialFigures.contains { $0.title == figure.title } } ?? 0
         return Board(
             title: title, settings: labels.settings,
             columns: adding("promise", to: figures.map(heading)),
@@ -152,7 +151,7 @@ extension Question {
                     tone: row.tone, isWinner: row.plan == winner?.plan)
             },
             conclusion: (objection ?? conclusion.sentence) + (more > 0 ? " The details have \(more) more rows." : ""),
-            remarks: remarks(on: conclusion), essentialColumns: essential + 1)
+            remarks: remarks(on: conclusion), essentialColumns: essentialCount)
     }
 
     private static func text(of figure: Figure, in row: ResultRow) -> String {

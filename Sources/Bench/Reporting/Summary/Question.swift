@@ -138,8 +138,16 @@ struct Question {
     }
 
     /// The figures that no width drops, besides the answer.
-    var essentialFigures: [Figure] {
+    private var essentialFigures: [Figure] {
         plan.faults.isEmpty ? topic.ownFigures.filter { $0.isShown(for: contest.rows) } : []
+    }
+
+    /// The number of first figures that no width drops. One part of an outage would mislead without the other.
+    var essentialCount: Int {
+        let titles = figures.map(\.title)
+        let outages = plan.faults.isEmpty ? [] : outageFigures.map(\.title)
+        if titles.starts(with: outages), outages.count > 1 { return outages.count }
+        return 1 + (titles.lastIndex(where: essentialFigures.map(\.title).contains) ?? 0)
     }
 
     /// Below this index, the clients' shares are worth a word.

@@ -4,7 +4,7 @@ import Records
 struct SyncHold {
     let nanoseconds: UInt64
     let outage: OutageRecord
-    /// The longest time from a loss of power until service returned.
+    /// The longest time from a loss of power until service returned; nil if it failed for longer afterwards.
     let outageOfLoss: UInt64?
 
     /// Nil if the outage has no such part.
@@ -13,18 +13,24 @@ struct SyncHold {
     init?(in record: TrialRecord, partialOutage: OutageRecord?) {
         let all = [partialOutage].compactMap(\.self) + (record.sides.first ?? []).flatMap { $0.outages ?? [] }
         guard let longest = all.max(by: { $0.nanoseconds < $1.nanoseconds }) else { return nil }
-        let parts = record.faults.filter { $0.form?.powerLoss != nil }.compactMap { fault in
-            fault.happenedAfterNanoseconds.map { longest.nanoseconds(from: fault.afterNanoseconds, to: $0) }
+        let holds = record.faults.filter { $0.form?.powerLoss != nil }.compactMap { fault in
+            fault.happenedAfterNanoseconds.map { (from: fault.afterNanoseconds, to: $0) }
         }
+        let parts = holds.map { longest.nanoseconds(from: $0.from, to: $0.to) }
         guard !record.plan.runsInSimulator, let part = parts.max(), part > 0 else { return nil }
         nanoseconds = part
         outage = longest
-        let losses = record.faults.filter { $0.form?.powerLoss != nil }.compactMap(\.happenedAfterNanoseconds)
+        let losses = holds.map(\.to)
         let returns = losses.flatMap { loss in
             all.filter { $0.end == .served && $0.fromNanoseconds <= loss && loss < $0.toNanoseconds }
                 .map { $0.toNanoseconds - loss }
         }
-        outageOfLoss = returns.max()
+        let later = all.filter { outage in
+            losses.contains { $0 < outage.fromNanoseconds }
+                && !holds.contains { outage.nanoseconds(from: $0.from, to: $0.to) > 0 }
+        }
+        let relapse = later.map(\.nanoseconds).filter { $0 > OutageRecord.noteworthyNanoseconds }.max() ?? 0
+        outageOfLoss = returns.max().flatMap { $0 >= relapse ? $0 : nil }
     }
 
     /// Says why these rows' outages can't be ranked; nil if no hold is a tenth of its outage.

@@ -50,6 +50,24 @@ struct SummaryTests {
         #expect(ofLatency.rows.allSatisfy { $0.share == nil } == (milliseconds == 400))
     }
 
+    @Test("service isn't called back if it fails for longer afterwards", arguments: [UInt64(50), 250])
+    func relapse(milliseconds: UInt64) throws {
+        let records = try ["always", "everysec"].map { name in
+            try TrialRecord.made(name).struck("power-off 0", as: "power-off 0", role: nil, outage: .milliseconds(350))
+                .with {
+                    $0.faults[0].reachedAfterNanoseconds = .milliseconds(550)
+                    $0.availability[0].outages = [300..<650, 700..<700 + milliseconds].map { (span: Range<UInt64>) in
+                        OutageRecord(
+                            .milliseconds(span.lowerBound) ..< .milliseconds(span.upperBound), hasFailures: true)
+                    }
+                }
+        }
+        let board = try #require(records.boards.first)
+        let expected = milliseconds == 50 ? ["back after", "with our hold"] : ["no service for"]
+        #expect(Array(board.columns.prefix(board.essentialColumns)) == expected)
+        #expect([records[0]].glance.contains("full service returned") == (milliseconds == 50))
+    }
+
     @Test("a comparison tells the outage of some operations from that of all")
     func partialOutages() throws {
         let records = try [("quick", 100, 650), ("slow", 300, 500)].map { (name: String, all: UInt64, some: UInt64) in
@@ -61,7 +79,7 @@ struct SummaryTests {
             }
         }
         let board = try #require(records.boards.first)
-        #expect(board.columns.prefix(2) == ["some unserved for", "none served for"])
+        #expect(board.columns.prefix(board.essentialColumns) == ["some unserved for", "none served for"])
         #expect(board.conclusion.hasPrefix("The outage of some operations was 1.3 times as long with quick"))
         #expect(board.remarks.first?.hasPrefix("The outage of all operations was 3") == true, "\(board.remarks)")
     }
