@@ -36,7 +36,8 @@ struct CarriedBank {
     private func answerIfFirstAccountIsKept(_ call: Call<BankResult>) {
         let read = BankOperation.balances(first: 0, count: 1)
         let mistake = "account 0 couldn't be read after a further 'open', which must leave other accounts alone"
-        call.onFailure = { [hub = call.hub] _ in hub.note(mistake, of: 0) }
+        let node = call.adapter ?? 0
+        call.onFailure = { [hub = call.hub] _ in hub.note(mistake, of: node) }
         carrier.send(Self.request(read), call) { reply in
             guard case .values(let balances)? = Self.result(of: read, in: reply), balances != [0] else {
                 return call.fail(.malformed(mistake))
