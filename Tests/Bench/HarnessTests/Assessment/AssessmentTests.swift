@@ -270,8 +270,9 @@ struct AssessmentTests {
     func unknownRoles(node: String) throws {
         var seen = try ObservedTrial.observations(faults: ["1s kill 0"])
         seen.faults = [FaultRecord(fault: "kill \(node)", afterNanoseconds: .seconds(1), failure: "it missed")]
-        seen.servers?.doubtOfRoles = "nobody answered"
-        let expected = node == "leader" ? "nobody answered, which may be why it missed" : "it missed"
+        let doubt = "the command under leader: didn't end within 5s"
+        seen.servers?.doubtOfRoles = doubt
+        let expected = node == "leader" ? "\(doubt), which may be why it missed" : "it missed"
         #expect(seen.assessed.faults.map(\.failure) == [expected])
     }
 
