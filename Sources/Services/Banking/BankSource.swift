@@ -103,7 +103,8 @@ public struct BankSource: OperationSource {
     /// The next operation.
     public mutating func next() -> BankOperation {
         let kind = kinds[options.mix.next(&random)]
-        if kind != .audit || spender?.isInDoubt == true, let payment = spender?.nextPayment(id: nextID + 1) {
+        let isPayment = kind != .audit && kind != .overdraft
+        if isPayment || spender?.isInDoubt == true, let payment = spender?.nextPayment(id: nextID + 1) {
             nextID += 1
             return .transfer(id: nextID, from: UInt32(payment.from), to: UInt32(payment.to), amount: payment.amount)
         }

@@ -12,14 +12,13 @@ struct Spender: Sendable {
         let amount: Int64
     }
 
-    /// Each bank takes a transfer of all the money of two such accounts.
+    /// Even the money of two such accounts is no more than the usual load's largest amount.
     static let openingBalance = BankSource.largestAmount / 2
 
     /// They differ, so that lost payments don't cancel out. They are even, as a loss of power needs.
     private static let amounts: [Int64] = [12, 22, 16, 24, 14, 20, 18]
     /// What a payer in doubt leaves. A loss of power makes some amounts odd, so its balance isn't known exactly.
     private static let margin: Int64 = 6
-    private static let mostSpenders = 48
     /// The final balances must tell which of them have committed.
     private static let mostDoubts = 4
 
@@ -30,13 +29,12 @@ struct Spender: Sendable {
     private var doubts = 0
     private var underWay: (id: UInt64, payment: Payment)?
 
-    /// Nil for the users that make the usual load, which are at least a quarter.
+    /// Nil if there are no such accounts.
     ///
-    /// An adapter may pass on one request at a time, and only a few crashes leave it prepared. It must be a spender's.
+    /// Every user is a spender, since only a few crashes leave a transfer prepared, and it may be any user's.
     init?(user: Int, users: Int, accounts all: Range<Int>) {
-        let spenders = min(Self.mostSpenders, 3 * users / 4)
-        guard user < spenders, !all.isEmpty else { return nil }
-        let count = all.count / spenders
+        guard !all.isEmpty else { return nil }
+        let count = all.count / users
         accounts = all.dropFirst(user * count).prefix(count)
     }
 

@@ -5,7 +5,7 @@ import Workload
 
 @testable import Banking
 
-@Suite("A user who empties accounts")
+@Suite("A user who asks for money that is in doubt")
 struct SpenderTests {
     private static let answers: [Character: Completion<BankResult>] = [
         "c": .answered(.committed), "f": .answered(.aborted(.insufficientFunds)),
@@ -46,16 +46,17 @@ struct SpenderTests {
     }
 
     @Test(
-        "it audits as the mix says, but not while a payment is in doubt", arguments: ["c", "?"] as [Character])
-    func audits(answer: Character) throws {
+        "it audits and overdraws as the mix says, but not while a payment is in doubt",
+        arguments: ["c", "?"] as [Character], [BankOperationKind.audit, .overdraft])
+    func otherKinds(answer: Character, kind: BankOperationKind) throws {
         var options = try options()
-        options.mix = try OperationMix(parsing: "transfer=1,audit=9")
+        options.mix = try OperationMix(parsing: "transfer=1,\(kind.name)=9")
         var source = BankSource(user: 0, users: 4, options: options)
         var payment = source.next()
-        while payment == .audit { payment = source.next() }
+        while BankOperationKind(payment) == kind { payment = source.next() }
         _ = source.followUp(payment, try #require(Self.answers[answer]))
-        let next = (0..<3).map { _ in source.next() }
-        #expect(next.contains(.audit) == (answer == "c"))
+        let next = (0..<3).map { _ in BankOperationKind(source.next()) }
+        #expect(next.contains(kind) == (answer == "c"))
     }
 
     @Test("a payer can afford each usual payment twice, so a check of funds hides no repeated debit")
@@ -98,11 +99,9 @@ struct SpenderTests {
             ])
     }
 
-    @Test(
-        "each has accounts of its own, and some users make the usual load",
-        arguments: [(1, 0), (2, 1), (6, 4), (11, 8)])
-    func accounts(users: Int, spenders: Int) throws {
-        var users = try (0..<users).map { try source(user: $0, users: users) }
+    @Test("every user has accounts of its own", arguments: [1, 2, 4, 8])
+    func accounts(spenders: Int) throws {
+        var users = try (0..<spenders).map { try source(user: $0, users: spenders) }
         var owners: [UInt32: Set<Int>] = [:]
         for user in users.indices {
             // Without answers, a spender soon has no accounts left.
@@ -110,7 +109,7 @@ struct SpenderTests {
                 for account in [from, to] where account >= 10 { owners[account, default: []].insert(user) }
             }
         }
-        #expect(owners.keys.sorted() == (spenders == 0 ? [] : Array(10..<26)))
+        #expect(owners.keys.sorted() == Array(10..<26))
         #expect(Set(owners.values) == Set((0..<spenders).map { [$0] }))
     }
 }

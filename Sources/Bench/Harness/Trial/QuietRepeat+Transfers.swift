@@ -6,15 +6,17 @@ extension QuietRepeat {
     /// A trial with so many faults needs no more, unless kills can be aimed.
     private static let enoughFaults = 8
 
-    /// Each crash leaves transfers in doubt. The final balances tell them apart only if few share an account.
-    private static let accounts = (busy: 1_024, spent: 624, quiet: 64)
+    /// The spent accounts are the users' own. The busy ones get overdrafts, and the users who have used theirs up.
+    private static let accounts = (busy: 512, spent: 1_136, quiet: 64)
+    /// A crash may cost each user two of its accounts.
+    private static let mostUsersOfBank = 32
 
     /// - Parameter isBank: see ``ServiceFacts/hasSummedWrites``.
     static func ofTransfers(after seen: Observations, isBank: Bool = false) -> [QuietRepeat] {
         let trial = seen.measured.plan
         // A command may not work twice.
-        guard trial.family == .commit, !trial.hasCommands, trial.isSteadyLoad else { return [] }
-        // Further losses of power follow anyway, but no user empties an account in them.
+        guard trial.family == .commit, !trial.hasCommands else { return [] }
+        // Further losses of power follow anyway, but no user in them asks for money that is in doubt.
         guard isBank || !trial.losesPower else { return [] }
         guard seen.load?.isShortOfNodes == false, trial.faults.last?.form?.isEnding == true else { return [] }
         let moments = Set(trial.faults.filter(\.threatensState).map(\.afterNanoseconds))
@@ -23,16 +25,28 @@ extension QuietRepeat {
         }
         var loaded = QuietRepeat(of: trial, .eachFault)
         loaded.isUnderLoad = true
-        loaded.plan.arrival = trial.arrival
-        loaded.plan.inFlight = trial.inFlight
         loaded.plan.workload = trial.workload
         if isBank {
-            let busy = max(trial.workload.keyCount, accounts.busy)
-            loaded.plan.workload.keyCount = busy
-            let quiet = busy + accounts.spent
-            loaded.plan.workload.spentAccounts = accounts.spent
-            loaded.plan.workload.quietAccounts = quiet..<quiet + accounts.quiet
+            loaded.plan = withSpenders(loaded.plan, after: trial)
+        } else if trial.isSteadyLoad {
+            loaded.plan.arrival = trial.arrival
+            loaded.plan.inFlight = trial.inFlight
         }
         return [loaded.repeating(loaded.plan.faults)]
+    }
+
+    /// The load stays a closed loop, because the transfer after a crash must come while the recovery is under way.
+    private static func withSpenders(_ light: PlannedTrial, after trial: PlannedTrial) -> PlannedTrial {
+        var plan = light
+        if trial.arrival == .closed(thinkNanoseconds: 0) { plan.arrival = trial.arrival }
+        let lastNamed = trial.faults.flatMap { $0.form?.clients ?? [] }.max() ?? 0
+        plan.clients = min(trial.clients, max(mostUsersOfBank, Int(lastNamed) + 1))
+        plan.inFlight = max(1, min(trial.inFlight, mostUsersOfBank / plan.clients))
+        plan.workload.keys = .uniform
+        plan.workload.keyCount = accounts.busy
+        let quiet = accounts.busy + accounts.spent
+        plan.workload.spentAccounts = accounts.spent
+        plan.workload.quietAccounts = quiet..<quiet + accounts.quiet
+        return plan
     }
 }

@@ -85,7 +85,7 @@ struct QuietRepeatTests {
     }
 
     @Test(
-        "a bank gets a series of the faults that end, under its own load",
+        "a bank gets a series of the faults that end, under load",
         arguments: [
             ("1s kill 0; 2s restart 0", [48]), ("1s partition 0|1; 9s heal", [6]), ("1s kill 0", []),
             ("1s power-off 0; 2s restart 0", [48]),
@@ -93,13 +93,41 @@ struct QuietRepeatTests {
     func bank(planned: String, counts: [Int]) throws {
         var seen = try fencedLock()
         seen.measured.plan.family = .commit
-        seen.measured.plan.arrival = .constant(perSecond: 100)
+        seen.measured.plan.arrival = .closed(thinkNanoseconds: 0)
         seen.measured.plan.faults = try faults(planned)
         let repeats = QuietRepeat.ofTransfers(after: seen, isBank: true)
         #expect(repeats.allSatisfy { $0.plan.workload.quietAccounts == 1_648..<1_712 })
         #expect(repeats.map(\.plan.faults.count) == counts)
         #expect(repeats.first?.plan.crashSeries?.leastRounds == (counts == [48] ? 8 : nil))
         #expect(repeats.allSatisfy { $0.isUnderLoad && $0.plan.arrival == seen.measured.plan.arrival })
+    }
+
+    @Test(
+        "a bank's series is a closed loop if its own load would let a recovery go by",
+        arguments: [
+            .constant(perSecond: 5), .poisson(perSecond: 20), .closed(thinkNanoseconds: .seconds(1)),
+            .burst(size: 5_000, perSecond: 10_000),
+        ] as [PlannedTrial.Arrival])
+    func idleBank(arrival: PlannedTrial.Arrival) throws {
+        var seen = try fencedLock()
+        seen.measured.plan.family = .commit
+        seen.measured.plan.arrival = arrival
+        seen.measured.plan.faults = try faults("1s kill 0; 2s restart 0")
+        let repeats = QuietRepeat.ofTransfers(after: seen, isBank: true)
+        #expect(repeats.map(\.plan.arrival) == [.closed(thinkNanoseconds: .milliseconds(5))])
+    }
+
+    @Test(
+        "a bank's series has so few users that each has accounts for many crashes",
+        arguments: [(1, 1, "0", [1, 1]), (200, 1, "0", [32, 1]), (4, 64, "0", [4, 8]), (64, 2, "c40", [41, 1])])
+    func crowdedBank(clients: Int, inFlight: Int, victim: String, expected: [Int]) throws {
+        var seen = try fencedLock()
+        seen.measured.plan.family = .commit
+        seen.measured.plan.clients = clients
+        seen.measured.plan.inFlight = inFlight
+        seen.measured.plan.faults = try faults("1s pause \(victim); 2s resume \(victim); 3s kill 0; 4s restart 0")
+        let plan = try #require(QuietRepeat.ofTransfers(after: seen, isBank: true).first?.plan)
+        #expect([plan.clients, plan.inFlight] == expected)
     }
 
     @Test(

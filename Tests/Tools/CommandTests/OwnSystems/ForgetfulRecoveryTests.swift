@@ -9,9 +9,9 @@ struct ForgetfulRecoveryTests {
     private static let bank =
         "service: bank\npromise: atomic\nclient:\n  adapter: \(OwnSystem.python("bank_adapter.py"))"
 
-    private func run(_ head: String, way: String) async throws -> (verdict: String, text: String) {
+    private func run(_ head: String, way: String, flags: String = "") async throws -> (verdict: String, text: String) {
         let file = "\(head)\noptions: {way: \(way)}\nnodes: 1\nstart: \(OwnSystem.python("recovering.py"))\n"
-        let run = try await OwnSystem.run(file, "--fault '1s kill all for 1s'")
+        let run = try await OwnSystem.run(file, "--fault '1s kill all for 1s' \(flags)")
         let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
         return (verdict.counterexample?.summary ?? verdict.reason ?? "correct", run.result.testDescription)
     }
@@ -29,6 +29,14 @@ struct ForgetfulRecoveryTests {
     func reservation(way: String, verdict: String) async throws {
         let run = try await run(Self.bank, way: way)
         #expect(run.verdict.hasPrefix(verdict), "\(run.text)")
+    }
+
+    @Test(
+        "a light load doesn't hide a forgotten reservation", arguments: ["--clients 1", "--clients 2", "--rate 20"],
+        [("reserving", "correct"), ("forgetting", "overdraft")])
+    func lightLoad(flags: String, bank: (way: String, verdict: String)) async throws {
+        let run = try await run(Self.bank, way: bank.way, flags: flags)
+        #expect(run.verdict.hasPrefix(bank.verdict), "\(run.text)")
     }
 
     @Test(
