@@ -107,6 +107,23 @@ struct StepGapsTests {
         #expect(aimed.map(\.1) == [.name("new")])
     }
 
+    @Test("resumed work gets its crash after so many changes of the requests' files, by any member", arguments: [1, 2])
+    func resumedWork(changes: Int) {
+        var gaps = StepGaps(tellsMembersApart: true)
+        let request: [StepGaps.Step] = [.file("/log"), .answer]
+        for step in request + request + request { _ = gaps.gap(before: step, of: 1, in: 0) }
+        for member in 0..<2 { gaps.noteStart(of: member) }
+        let recovery: [(member: Int, step: StepGaps.Step)] = [
+            (0, .file("/settings")), (0, .file("/settings")), (0, .message("peer")), (1, .file("/log")),
+            (1, .message("peer")), (0, .file("/log")), (0, .file("/log")),
+        ]
+        let first = recovery.firstIndex { member, step in
+            let sighting = gaps.gap(before: step, of: UInt32(2 + member), in: member)
+            return sighting.flatMap { gaps.takeCrash(in: $0, .afterChanges(changes)) } != nil
+        }
+        #expect(first == 4 + changes)
+    }
+
     @Test("a recovery that uses a checkpoint's steps gets crashes of its own")
     func checkpointInRecovery() {
         var gaps = StepGaps(tellsMembersApart: false)

@@ -14,6 +14,7 @@ struct DeployedTarget: FaultTarget {
     var stake: (_ fault: Int) -> Void
     /// Is called when all faults that were due have struck.
     var afterStrikes: () -> Void = {}
+    var letUsersWait: (Bool) -> Void = { _ in }
     var load: (any BlackoutLoad)?
     var lossRole = LossRole.planned
     let hasServedWrite: () -> Bool
@@ -68,6 +69,7 @@ struct DeployedTarget: FaultTarget {
     func aimCrash(at nodes: [NodeID], inRecovery: Bool) -> CrashTarget {
         deployment.abilities.aimCrash?(nodes, inRecovery) ?? .none
     }
+    func setUsers(areWaiting: Bool) { letUsersWait(areWaiting) }
     func awaitTakeover() -> NodeID? { deployment.abilities.awaitTakeover?(hasServedWrite) }
     func awaitReadiness(of nodes: [NodeID]) -> Readiness { deployment.abilities.awaitReadiness?(nodes) ?? .shown }
     func state(of node: Int) -> NodeState? { nil }

@@ -54,6 +54,12 @@ extension QuietRepeat {
         return series
     }
 
+    /// A ``series(leastRounds:aimedAt:)`` if the faults allow one, and otherwise all of them several times.
+    func aimed(at focus: CrashSeries.Focus, leastRounds: Int = 1) -> QuietRepeat {
+        series(leastRounds: leastRounds, aimedAt: focus)
+            ?? repeating(plan.faults, leastRounds: leastRounds, aimedAt: focus)
+    }
+
     /// The same repeat, in which the kills are aimed.
     var aimedOnce: QuietRepeat {
         var aimed = self

@@ -63,10 +63,6 @@ extension QuietRepeat {
         return fitted
     }
 
-    private func aimed(at focus: CrashSeries.Focus) -> QuietRepeat {
-        series(leastRounds: 1, aimedAt: focus) ?? repeating(plan.faults, leastRounds: 1, aimedAt: focus)
-    }
-
     /// The kills and restarts up to the last time at which all nodes run; none if another fault ends a node.
     private static func endedCrashes(among faults: [TimedFault]) -> [TimedFault] {
         let crashes = faults.filter { $0.form?.killedNode != nil || $0.form?.isRestart == true }

@@ -11,6 +11,9 @@ extension QuietRepeat {
     /// A crash may cost each user two of its accounts.
     private static let mostUsersOfBank = 32
 
+    /// A crash may leave no transfer half done.
+    private static let leastResumptions = 4
+
     /// - Parameter isBank: see ``ServiceFacts/hasSummedWrites``.
     static func ofTransfers(after seen: Observations, isBank: Bool = false) -> [QuietRepeat] {
         let trial = seen.measured.plan
@@ -32,7 +35,25 @@ extension QuietRepeat {
             loaded.plan.arrival = trial.arrival
             loaded.plan.inFlight = trial.inFlight
         }
-        return [loaded.repeating(loaded.plan.faults)]
+        let resuming = isBank ? loaded.ofResumedWork : nil
+        return [loaded.repeating(loaded.plan.faults)] + [resuming].compactMap(\.self)
+    }
+
+    /// The first crash again, with further ones while the nodes finish the transfers that it has cut short.
+    ///
+    /// Nil unless its nodes die together and are all restarted.
+    private var ofResumedWork: QuietRepeat? {
+        let crashes = plan.faults.filter { $0.form?.isPlainKill == true || $0.form?.isRestart == true }
+        let kills = crashes.prefix { $0.form?.isPlainKill == true }
+        let restarts = crashes.dropFirst(kills.count).prefix { $0.form?.isRestart == true }
+        guard !kills.isEmpty, restarts.count == kills.count, kills.dropFirst().allSatisfy({ $0.cue == .atOnce }) else {
+            return nil
+        }
+        var crash = self
+        crash.plan.faults = Array(kills + restarts)
+        // Staked transfers would come in the recovery, and take its crashes.
+        crash.plan.workload.quietAccounts = nil
+        return crash.aimed(at: .resumedWork, leastRounds: Self.leastResumptions)
     }
 
     /// The load stays a closed loop, because the transfer after a crash must come while the recovery is under way.
@@ -43,8 +64,8 @@ extension QuietRepeat {
         plan.clients = min(trial.clients, max(mostUsersOfBank, Int(lastNamed) + 1))
         plan.inFlight = max(1, min(trial.inFlight, mostUsersOfBank / plan.clients))
         plan.workload.keys = .uniform
-        plan.workload.keyCount = accounts.busy
         let quiet = accounts.busy + accounts.spent
+        plan.workload.keyCount = quiet
         plan.workload.spentAccounts = accounts.spent
         plan.workload.quietAccounts = quiet..<quiet + accounts.quiet
         return plan

@@ -65,6 +65,7 @@ struct CrashAiming {
     ) {
         isAimed = false
         guard !isClosing else { return }
+        if rounds.hasIdleRecoveries { target.setUsers(areWaiting: true) }
         if rounds.nodesOfTakeovers != nil, records.count % rounds.faultsPerRound == 1,
             let dead = records.last?.form?.killedNode
         {
@@ -72,6 +73,7 @@ struct CrashAiming {
         }
         guard let sequel = rounds.sequel(afterFaults: records.count, elapsed: elapsed) else { return }
         if sequel.aimsAtRecovery { aimAtRecovery(after: records, &left, target) }
+        if rounds.hasIdleRecoveries, !isAimed { target.setUsers(areWaiting: false) }
         guard !isAimed, !sequel.goesOn else { return }
         isClosing = true
         left = left.prefix(rounds.testsRecoveries ? Self.closingRounds * rounds.faultsPerRound : 0)

@@ -32,6 +32,8 @@ package protocol FaultTarget {
     func aimCrash(at nodes: [NodeID], inRecovery: Bool) -> CrashTarget
     /// The same for a node that takes over from the one just killed; nil if none comes to a step that needs a crash.
     func awaitTakeover() -> NodeID?
+    /// Lets the users wait with their next operations, or go on.
+    func setUsers(areWaiting: Bool)
     /// Waits until restarted nodes have their data again, as far as that can be known.
     func awaitReadiness(of nodes: [NodeID]) -> Readiness
     /// Applies a fault to nodes and clients.
@@ -58,6 +60,7 @@ extension FaultTarget {
 
     package func prepare(forFault number: Int) {}
 
+    package func setUsers(areWaiting: Bool) {}
     package func aimCrash(at nodes: [NodeID], inRecovery: Bool) -> CrashTarget { .none }
 
     package func awaitTakeover() -> NodeID? { nil }

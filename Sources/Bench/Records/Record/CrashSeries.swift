@@ -6,6 +6,8 @@ package struct CrashSeries: Sendable, Hashable {
         case requests
         /// Those that few requests have, as in a checkpoint, and those of a recovery.
         case rareWork
+        /// Those with which a restarted node finishes half-done requests. They look like a request's, so the users wait.
+        case resumedWork
         /// Those that one of these nodes takes because another has died. A round kills two, and restarts them in that order.
         case takeovers(among: [Int])
 

@@ -17,6 +17,8 @@ final class CrashAim: CallWatcher {
         /// The answers to clients since it was armed, or since it has let rare work pass.
         var answers: UInt64 = 0
         var latestSpared: UInt64 = 0
+        /// The restarts since the latest crash in service.
+        var recoveries = 0
         /// The writes of all members to other files than their output.
         var fileWrites = 0
         /// The step of a send, by its socket. Finding that out takes longer than the send.
@@ -35,6 +37,11 @@ final class CrashAim: CallWatcher {
     private static let mostSockets = 4_096
     /// How long a start may take, and how long its work may go on when the member takes connections.
     private static let recoveryNanoseconds = (closed: UInt64.seconds(10), open: UInt64.milliseconds(300))
+
+    /// Half-done requests may be finished by a timer.
+    private static let resumingNanoseconds = UInt64.seconds(2)
+    /// Each restart may make one change in so many crashes, and then more. It may begin with the same ones each time.
+    private static let singleChanges = 6
 
     /// How long a takeover may take, and how long its work may go on when service is back.
     private static let takeoverNanoseconds = (unserved: UInt64.seconds(15), served: UInt64.seconds(3))
@@ -56,12 +63,14 @@ final class CrashAim: CallWatcher {
     init?(_ plan: PlannedTrial, in layout: Layout, isCancelled: @escaping @Sendable () -> Bool) {
         guard let series = plan.crashSeries else { return nil }
         self.series = series
-        ampleAnswers = series.focus == .requests ? nil : series.operationsOfWindow / UInt64(plan.nodes)
+        ampleAnswers =
+            [.requests, .resumedWork].contains(series.focus) ? nil : series.operationsOfWindow / UInt64(plan.nodes)
         let first: [Stage] = [(.betweenFiles, .milliseconds(100)), (.untested, .milliseconds(200))]
         stages =
             switch series.focus {
             case .all: first + [(.testedOnce, Self.rareNanoseconds)]
             case .requests: first + [(.testedOnce, .seconds(2))]
+            case .resumedWork: first
             case .rareWork: [(.rare, Self.rareNanoseconds)]
             case .takeovers: [(.ofTakeover, 0)]
             }
@@ -75,6 +84,7 @@ final class CrashAim: CallWatcher {
 
     /// Waits until one of the members is in a gap that needs a crash. Its call stays held until ``release()``.
     func aim(at members: [Int]) -> CrashTarget {
+        state.update { $0.recoveries = 0 }
         arm(members, stages[0].demand)
         for stage in stages {
             state.update { $0.demand = stage.demand }
@@ -88,10 +98,13 @@ final class CrashAim: CallWatcher {
 
     /// The same for members that have just been started.
     func aimAtRecovery(of members: [Int], areOpen: () -> Bool) -> CrashTarget {
-        arm(members, .ofRecovery)
+        state.update { $0.recoveries += 1 }
+        let isResuming = series.focus == .resumedWork
+        let changes = 1 + max(0, state.value.recoveries - Self.singleChanges)
+        arm(members, isResuming ? .afterChanges(changes) : .ofRecovery)
         let patience = Patience(nanoseconds: Self.recoveryNanoseconds.closed, isCancelled: isCancelled)
         while heldTarget == nil, !patience.isOver, !areOpen() { awaitHold(for: .milliseconds(20)) }
-        awaitHold(for: Self.recoveryNanoseconds.open)
+        awaitHold(for: isResuming ? Self.resumingNanoseconds : Self.recoveryNanoseconds.open)
         return disarm()
     }
 

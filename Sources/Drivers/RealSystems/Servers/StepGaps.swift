@@ -37,6 +37,8 @@ struct StepGaps: Sendable {
         fileprivate let isFirst: Bool
         /// Whether the member has answered no client since its start.
         fileprivate let isStarting: Bool
+        /// The changes of requests' files since the latest start; nil unless the next step is one too.
+        fileprivate let earlierChanges: Int?
 
         /// Whether it begins rare work that a crash must let finish. A first checkpoint has no earlier one to destroy.
         var isSpared: Bool { isRare && isFirst && gap.before.isOnDisk }
@@ -55,6 +57,8 @@ struct StepGaps: Sendable {
         case ofRecovery
         /// The same in a takeover.
         case ofTakeover
+        /// Before a change of a file that requests change, when all members have made so many since the latest start.
+        case afterChanges(Int)
     }
 
     fileprivate enum Label: Hashable {
@@ -99,6 +103,9 @@ struct StepGaps: Sendable {
     /// The members that have answered a client since their start, and the gaps that they have had since.
     private var serving: Set<Int> = []
     private var ofService: Set<Gap> = []
+    /// The changes on the disk that serving members make, and how many of that kind have come since the latest start.
+    private var changesOfService: Set<Label> = []
+    private var changes = 0
     private var crashes: [Gap: Int] = [:]
     /// A recovery may use the steps of a checkpoint, with other data at stake.
     private var crashedInRecovery: Set<Gap> = []
@@ -127,6 +134,7 @@ struct StepGaps: Sendable {
 
     mutating func noteStart(of member: Int) {
         serving.remove(member)
+        changes = 0
         down.remove(member)
         if down.isEmpty { struck = [] }
     }
@@ -155,10 +163,16 @@ struct StepGaps: Sendable {
         }
         let count = sightings[gap, default: 0] + 1
         sightings[gap] = count
-        if serving.contains(member) { ofService.insert(gap) }
+        if serving.contains(member) {
+            ofService.insert(gap)
+            if gap.before.isOnDisk { changesOfService.insert(gap.before) }
+        }
+        let earlierChanges = changesOfService.contains(named.before) ? changes : nil
+        if earlierChanges != nil { changes += 1 }
         return Sighting(
             gap: gap, named: named, isRare: count * Self.stepsPerRareGap < steps,
-            isFirst: isNew && count <= Self.newGapsOfOneShape, isStarting: !serving.contains(member))
+            isFirst: isNew && count <= Self.newGapsOfOneShape, isStarting: !serving.contains(member),
+            earlierChanges: earlierChanges)
     }
 
     private mutating func note(_ gap: Gap, in member: Int) {
@@ -182,6 +196,7 @@ struct StepGaps: Sendable {
         case .rare: isWanted = earlier == 0 && gap.before.isOnDisk && sighting.isRare
         case .ofRecovery: return takeCrashInRecovery(sighting)
         case .ofTakeover: return takeCrashInTakeover(sighting)
+        case .afterChanges(let least): return sighting.earlierChanges ?? 0 >= least ? .newStep : nil
         }
         guard isWanted, !sighting.isSpared else { return nil }
         crashes[gap] = earlier + 1

@@ -51,6 +51,15 @@ struct CrashSeriesTests {
         #expect(series([], recoveries: Array(repeating: true, count: 20)) == ("crrrrrrrrrrrrrrc", .recoveries))
     }
 
+    @Test("resumed work gets crashes until it ends, and at most ten in a row")
+    func resumedWork() {
+        #expect(series([], focus: .resumedWork) == ("cc", nil))
+        let targets: [CrashTarget] = [.newStep, .newStep, .testedStep]
+        #expect(series(targets, recoveries: [true, true, false, true], focus: .resumedWork) == ("crrcrc", nil))
+        let endless = series([], recoveries: Array(repeating: true, count: 30), focus: .resumedWork)
+        #expect(endless == ("crrrrrrrrrrcrrrrrrrrrr", .recoveries))
+    }
+
     @Test("takeovers end when each node has died in vain in a row")
     func endOfTakeovers() {
         #expect(series([.none, .newStep, .none, .newStep], focus: .takeovers(among: [0, 1])) == ("cccccc", nil))

@@ -32,6 +32,14 @@ struct ForgetfulRecoveryTests {
     }
 
     @Test(
+        "a refund that looks like a transfer's steps must survive a crash between them",
+        arguments: [("saga", "correct"), ("saga-in-halves", "conservation")])
+    func refund(way: String, verdict: String) async throws {
+        let run = try await run(Self.bank.replacing("atomic", with: "compensated"), way: way)
+        #expect(run.verdict.hasPrefix(verdict), "\(run.text)")
+    }
+
+    @Test(
         "a light load doesn't hide a forgotten reservation", arguments: ["--clients 1", "--clients 2", "--rate 20"],
         [("reserving", "correct"), ("forgetting", "overdraft")])
     func lightLoad(flags: String, bank: (way: String, verdict: String)) async throws {

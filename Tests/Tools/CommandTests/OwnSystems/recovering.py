@@ -6,6 +6,8 @@
 - reserving: a bank that logs a transfer, and moves its money a moment later. It is sound.
 - forgetting: after a restart, the transfers that are still to be finished reserve no money.
 - redoing: after a restart, it debits their payers once more, if those can afford that.
+- saga: it debits, and then credits. Half a second after a restart, it refunds what it hasn't credited. It is sound.
+- saga-in-halves: it logs a refund, and only then that the transfer is over.
 - slow-opening: a sound bank that takes 3 ms to open an account.
 - resetting: a bank whose `open` empties all other accounts.
 """
@@ -37,6 +39,14 @@ def apply(kind, name, value):
         state["balances"][name] -= value
     elif kind == "begin":
         state["unfinished"][name] = value
+    elif kind == "withdraw":
+        state["unfinished"][name] = value
+        state["balances"][str(value["from"])] -= value["amount"]
+    elif kind == "deposit":
+        transfer = state["unfinished"].pop(name)
+        state["balances"][str(transfer[value])] += transfer["amount"]
+    elif kind == "forget":
+        del state["unfinished"][name]
     else:
         transfer = state["unfinished"].pop(name)
         state["balances"][str(transfer["from"])] -= transfer["amount"]
@@ -59,6 +69,9 @@ def recover():
     for number, *record in map(json.loads, (folder / "log").read_text().splitlines()):
         if number == state["changes"]:
             apply(*record)
+    if way.startswith("saga"):
+        threading.Timer(0.5, refund, args=(dict(state["unfinished"]),)).start()
+        return
     if way == "forgetting":
         forgotten.update(state["unfinished"])
     for name, request in list(state["unfinished"].items()):
@@ -87,7 +100,28 @@ def finish(name, delay):
         change("finish", name)
 
 
+def refund(transfers):
+    with one_request:
+        for name, request in transfers.items():
+            if way == "saga":
+                change("deposit", name, "from")
+            else:
+                change("debit", str(request["from"]), -request["amount"])
+                change("forget", name)
+
+
+def run_saga(request):
+    with one_request:
+        if state["balances"][str(request["from"])] < request["amount"]:
+            return {"type": "error", "code": 22}
+        change("withdraw", request["id"], request)
+        change("deposit", request["id"], "to")
+    return {}
+
+
 def transfer(request):
+    if way.startswith("saga"):
+        return run_saga(request)
     with one_request:
         rivals = [other for name, other in state["unfinished"].items() if name not in forgotten]
         reserved = sum(other["amount"] for other in rivals if other["from"] == request["from"])
