@@ -11,7 +11,9 @@ extension ClusterTrial {
         -> Observations
     {
         var seen = runRepeats(of: system, after: first, environment)
-        if let untested = QuietRepeat.untested(in: seen) { seen.note(untested: untested) }
+        if let untested = QuietRepeat.untested(in: seen) ?? QuietRepeat.untestedBesideCommands(in: seen) {
+            seen.note(untested: untested)
+        }
         return seen
     }
 

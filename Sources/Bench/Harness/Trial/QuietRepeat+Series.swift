@@ -60,6 +60,29 @@ extension QuietRepeat {
             ?? repeating(plan.faults, leastRounds: leastRounds, aimedAt: focus)
     }
 
+    /// The kills and restarts up to the last time at which all nodes run; none if another fault ends a node.
+    static func endedCrashes(among faults: [TimedFault]) -> [TimedFault] {
+        let crashes = faults.filter { $0.form?.killedNode != nil || $0.form?.isRestart == true }
+        var down = 0
+        var ended = 0
+        for (place, fault) in crashes.enumerated() {
+            guard fault.form?.isPlainKill == true || fault.form?.isRestart == true else { return [] }
+            down += fault.form?.isRestart == true ? -1 : 1
+            if down == 0 { ended = place + 1 }
+        }
+        return Array(crashes.prefix(ended))
+    }
+
+    /// What a pass leaves out because a command keeps its kills from being repeated; nil if none does.
+    static func untestedBesideCommands(in seen: Observations) -> String? {
+        let trial = seen.measured.plan
+        guard trial.isFromFile, trial.hasCommands, [.consensus, .commit].contains(trial.family) else { return nil }
+        guard !endedCrashes(among: trial.faults).isEmpty, Assessment.record(of: seen).verdict.isCorrect else {
+            return nil
+        }
+        return "a crash between any two steps, because faults with a command aren't repeated; run the kill alone too"
+    }
+
     /// The same repeat, in which the kills are aimed.
     var aimedOnce: QuietRepeat {
         var aimed = self

@@ -63,19 +63,6 @@ extension QuietRepeat {
         return fitted
     }
 
-    /// The kills and restarts up to the last time at which all nodes run; none if another fault ends a node.
-    private static func endedCrashes(among faults: [TimedFault]) -> [TimedFault] {
-        let crashes = faults.filter { $0.form?.killedNode != nil || $0.form?.isRestart == true }
-        var down = 0
-        var ended = 0
-        for (place, fault) in crashes.enumerated() {
-            guard fault.form?.isPlainKill == true || fault.form?.isRestart == true else { return [] }
-            down += fault.form?.isRestart == true ? -1 : 1
-            if down == 0 { ended = place + 1 }
-        }
-        return Array(crashes.prefix(ended))
-    }
-
     /// Nil if the load has no writes, or its service no reads.
     private static func mostlyReads(in trial: PlannedTrial) -> OperationMix? {
         let writes = trial.workload.mix.shares.filter { !trial.profile.readingKinds.contains($0.kind) }

@@ -164,6 +164,16 @@ struct CrashSeriesTests {
         #expect(second.map(\.description).joined(separator: "; ") == round)
     }
 
+    @Test("a pass says so if a command has kept its kills from being repeated", arguments: [false, true])
+    func command(isPresent: Bool) throws {
+        var seen = try ObservedTrial.observations(faults: ObservedTrial.crash + (isPresent ? ["3s run: true"] : []))
+        seen.measured.plan.systemFile = "mine.yaml"
+        seen.measured.plan.drillEvidence = .exitCode
+        try #require(seen.assessed.verdict == .correct)
+        #expect(QuietRepeat.ofStore(after: seen, operations: 400).isEmpty == isPresent)
+        #expect((QuietRepeat.untestedBesideCommands(in: seen) != nil) == isPresent)
+    }
+
     @Test("the time that the user leaves between two crashes lies between two rounds too")
     func pauseBetweenRounds() throws {
         let seen = try ObservedTrial.observations(faults: ["1s kill 0", "2s restart 0", "7s kill 1", "8s restart 1"])
