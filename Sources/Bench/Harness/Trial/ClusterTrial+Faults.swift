@@ -24,11 +24,15 @@ extension ClusterTrial {
             target.stake = quietUsers.hold
             target.afterStrikes = { [drill = target.drill] in quietUsers.releaseIfDue(beside: drill) }
         }
-        target.letUsersWait = { [load] in load.ask($0 ? .beginBlackout : .endBlackout) }
+        let hasIdleRecoveries = plan.crashSeries?.focus == .resumedWork
+        if hasIdleRecoveries {
+            target.stake = { _ in }
+            target.letUsersWait = { [load] in load.ask($0 ? .beginBlackout : .endBlackout) }
+        }
         let schedule = target.run(schedule(of: plan, from: start))
         quietUsers?.release()
         // The series may have ended within a round.
-        if plan.crashSeries?.focus == .resumedWork { load.releaseUsers() }
+        if hasIdleRecoveries { load.releaseUsers() }
         seen.faults = schedule.records
         seen.leaders = schedule.leaders
         if plan.crashSeries != nil { noteCrashSeries(after: schedule) }

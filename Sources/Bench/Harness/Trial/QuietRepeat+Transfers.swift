@@ -16,12 +16,15 @@ extension QuietRepeat {
 
     /// - Parameter isBank: see ``ServiceFacts/hasSummedWrites``.
     static func ofTransfers(after seen: Observations, isBank: Bool = false) -> [QuietRepeat] {
-        let trial = seen.measured.plan
+        var trial = seen.measured.plan
         // A command may not work twice.
         guard trial.family == .commit, !trial.hasCommands else { return [] }
         // Further losses of power follow anyway, but no user in them asks for money that is in doubt.
         guard isBank || !trial.losesPower else { return [] }
-        guard seen.load?.isShortOfNodes == false, trial.faults.last?.form?.isEnding == true else { return [] }
+        if seen.load?.isShortOfNodes != false || trial.faults.last?.form?.isEnding != true {
+            trial.faults = endedCrashes(among: trial.faults)
+        }
+        guard !trial.faults.isEmpty else { return [] }
         let moments = Set(trial.faults.filter(\.threatensState).map(\.afterNanoseconds))
         guard moments.count < enoughFaults || trial.faults.contains(where: { $0.form?.isPlainKill == true }) else {
             return []
@@ -35,8 +38,7 @@ extension QuietRepeat {
             loaded.plan.arrival = trial.arrival
             loaded.plan.inFlight = trial.inFlight
         }
-        let resuming = isBank ? loaded.ofResumedWork : nil
-        return [loaded.repeating(loaded.plan.faults)] + [resuming].compactMap(\.self)
+        return [loaded.repeating(loaded.plan.faults), loaded.ofResumedWork].compactMap(\.self)
     }
 
     /// The first crash again, with further ones while the nodes finish the transfers that it has cut short.
@@ -51,8 +53,6 @@ extension QuietRepeat {
         }
         var crash = self
         crash.plan.faults = Array(kills + restarts)
-        // Staked transfers would come in the recovery, and take its crashes.
-        crash.plan.workload.quietAccounts = nil
         return crash.aimed(at: .resumedWork, leastRounds: Self.leastResumptions)
     }
 

@@ -88,6 +88,7 @@ struct QuietRepeatTests {
         "a bank gets a series of the faults that end, under load",
         arguments: [
             ("1s kill 0; 2s restart 0", [48, 48]), ("1s partition 0|1; 9s heal", [6]), ("1s kill 0", []),
+            ("1s kill 0; 2s restart 0; 3s kill 1", [48, 48]), ("1s kill 0; 2s restart 0; 3s partition 0|1", [48, 48]),
             ("1s power-off 0; 2s restart 0", [48, 48]), ("1s pause 1; 2s resume 1; 3s kill 0; 4s restart 0", [60, 48]),
         ])
     func bank(planned: String, counts: [Int]) throws {
@@ -96,7 +97,7 @@ struct QuietRepeatTests {
         seen.measured.plan.arrival = .closed(thinkNanoseconds: 0)
         seen.measured.plan.faults = try faults(planned)
         let repeats = QuietRepeat.ofTransfers(after: seen, isBank: true)
-        #expect(repeats.map(\.plan.workload.quietAccounts) == Array([1_648..<1_712, nil].prefix(counts.count)))
+        #expect(repeats.allSatisfy { $0.plan.workload.quietAccounts == 1_648..<1_712 })
         #expect(repeats.map(\.plan.faults.count) == counts)
         #expect(repeats.compactMap(\.plan.crashSeries?.focus) == (counts.count == 2 ? [.all, .resumedWork] : []))
         #expect(repeats.first?.plan.crashSeries?.leastRounds == (counts.count == 2 ? 8 : nil))

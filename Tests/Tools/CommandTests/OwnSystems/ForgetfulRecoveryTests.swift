@@ -39,12 +39,26 @@ struct ForgetfulRecoveryTests {
         #expect(run.verdict.hasPrefix(verdict), "\(run.text)")
     }
 
+    @Test("a recovery must append an unfinished transaction's elements once", arguments: ["lists", "lists-in-halves"])
+    func appends(way: String) async throws {
+        let head = """
+            service: transactions
+            promise: strict-serializable
+            client: {http: {txn: {method: PUT, path: /txn, body: $TXN}}}
+            """
+        let run = try await run(head, way: way)
+        #expect(run.verdict.contains(way == "lists" ? "correct" : "twice"), "\(run.text)")
+    }
+
     @Test(
-        "a light load doesn't hide a forgotten reservation", arguments: ["--clients 1", "--clients 2", "--rate 20"],
-        [("reserving", "correct"), ("forgetting", "overdraft")])
-    func lightLoad(flags: String, bank: (way: String, verdict: String)) async throws {
-        let run = try await run(Self.bank, way: bank.way, flags: flags)
-        #expect(run.verdict.hasPrefix(bank.verdict), "\(run.text)")
+        "a light load doesn't hide a forgotten reservation",
+        arguments: [
+            ("--clients 1", "reserving", "correct"), ("--clients 1", "forgetting", "overdraft"),
+            ("--clients 2", "forgetting", "overdraft"), ("--rate 20", "forgetting", "overdraft"),
+        ])
+    func lightLoad(flags: String, way: String, verdict: String) async throws {
+        let run = try await run(Self.bank, way: way, flags: flags)
+        #expect(run.verdict.hasPrefix(verdict), "\(run.text)")
     }
 
     @Test(

@@ -1,4 +1,4 @@
-"""A lock server or a bank with a log, whose recovery may forget something. $WAY is one of:
+"""A lock server, a bank or a store of lists with a log, whose recovery may forget something. $WAY is one of:
 
 - counting: a lock server whose snapshots have the held locks and its counter of tokens. It is sound.
 - deriving: it takes its counter from the snapshot's held locks.
@@ -8,6 +8,8 @@
 - redoing: after a restart, it debits their payers once more, if those can afford that.
 - saga: it debits, and then credits. Half a second after a restart, it refunds what it hasn't credited. It is sound.
 - saga-in-halves: it logs a refund, and only then that the transfer is over.
+- lists: it logs a transaction, and then its commit. A recovery commits the unfinished ones. It is sound.
+- lists-in-halves: its recovery logs their appends, and only then that they are over.
 - slow-opening: a sound bank that takes 3 ms to open an account.
 - resetting: a bank whose `open` empties all other accounts.
 """
@@ -22,7 +24,7 @@ from pathlib import Path
 way = os.environ["WAY"]
 folder = Path(os.environ["DATA"])
 one_request = threading.Lock()
-state = {"changes": 0, "counter": 0, "locks": {}, "balances": {}, "unfinished": {}}
+state = {"changes": 0, "counter": 0, "locks": {}, "balances": {}, "lists": {}, "unfinished": {}}
 forgotten = set()
 
 
@@ -45,6 +47,12 @@ def apply(kind, name, value):
     elif kind == "deposit":
         transfer = state["unfinished"].pop(name)
         state["balances"][str(transfer[value])] += transfer["amount"]
+    elif kind in ("append", "commit"):
+        for verb, key, element in state["unfinished"][name]:
+            if verb != "r":
+                state["lists"].setdefault(str(key), []).append(element)
+        if kind == "commit":
+            del state["unfinished"][name]
     elif kind == "forget":
         del state["unfinished"][name]
     else:
@@ -69,6 +77,11 @@ def recover():
     for number, *record in map(json.loads, (folder / "log").read_text().splitlines()):
         if number == state["changes"]:
             apply(*record)
+    if way.startswith("lists"):
+        for name in list(state["unfinished"]):
+            for kind in ["commit"] if way == "lists" else ["append", "forget"]:
+                change(kind, name)
+        return
     if way.startswith("saga"):
         threading.Timer(0.5, refund, args=(dict(state["unfinished"]),)).start()
         return
@@ -132,6 +145,20 @@ def transfer(request):
     return {}
 
 
+def transact(steps):
+    own = {}
+    for step in steps:
+        elements = own.setdefault(step[1], list(state["lists"].get(str(step[1]), [])))
+        if step[0] == "r":
+            step[2] = list(elements)
+        else:
+            elements.append(step[2])
+    name = str(state["changes"])
+    change("begin", name, [step for step in steps if step[0] != "r"])
+    change("commit", name)
+    return steps
+
+
 def serve_bank(request):
     accounts = [str(request["first"] + place) for place in range(request.get("count", 0))]
     if request["type"] == "open":
@@ -161,6 +188,8 @@ class Handler(BaseHTTPRequestHandler):
         with one_request:
             if request:
                 return self.answer(200, serve_bank(request))
+            if self.path == "/txn":
+                return self.answer(200, transact(json.loads(body)))
             owner, lease = body.split()
             self.answer(*lock(self.path, owner, int(lease)))
 
