@@ -512,7 +512,7 @@ let package = Package(
                 "OwnSystems/batches.py", "OwnSystems/rejoining.py", "OwnSystems/recovering.py",
                 "OwnSystems/forwarder.py", "OwnSystems/one_log.py", "OwnSystems/shared_log.py",
                 "OwnSystems/bank_adapter.py", "OwnSystems/renewing_adapter.py", "OwnSystems/small_adapter.py",
-                "OwnSystems/compacting.py",
+                "OwnSystems/compacting.py", "OwnSystems/resuming.py",
                 "OwnSystems/libraries.py", "OwnSystems/small_http.py", "OwnSystems/checkpoints.py",
                 "OwnSystems/synced_cluster.py", "OwnSystems/quorum.py", "OwnSystems/preallocated.py",
                 "RealSystems/bystander.py", "RealSystems/slow_link.py", "RealSystems/small_store.py",

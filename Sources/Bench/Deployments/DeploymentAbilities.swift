@@ -53,6 +53,8 @@ public struct DeploymentAbilities {
     package var awaitTakeover: ((_ isServing: () -> Bool) -> NodeID?)?
     /// Says why such a hold can't meet some steps; nil if no such step was seen.
     package var stepsOutOfReach: (() -> String?)?
+    /// Whether usual requests were seen to change files in several steps, so that a crash can leave one half done.
+    package var hasRequestsInParts: (() -> Bool)?
     /// Is called just before a user's command starts.
     package var expectCommand: (() -> Void)?
     /// The words that run a command where it reaches the members, if they have a network of their own.

@@ -124,6 +124,35 @@ struct StepGapsTests {
         #expect(first == 4 + changes)
     }
 
+    @Test("a gap gets further crashes if one has left work, and a second if it is within a request", arguments: [0, 1])
+    func leavingWork(changes: Int) {
+        var gaps = StepGaps(tellsMembersApart: false)
+        let request: [StepGaps.Step] = [.file("/log"), .file("/log"), .answer]
+        for step in request + request { _ = gaps.gap(before: step, of: 1, in: 0) }
+        var crashes = [0, 0, 0]
+        for _ in 0..<20 {
+            let sightings = request.map { gaps.gap(before: $0, of: 1, in: 0) }
+            let place = sightings.firstIndex { $0.flatMap { gaps.takeCrash(in: $0, .leavingWork(crashes: 4)) } != nil }
+            guard let place else { break }
+            crashes[place] += 1
+            gaps.noteStart(of: 0)
+            if place == 1, changes == 1 { _ = gaps.gap(before: .file("/log"), of: 2, in: 0) }
+            gaps.noteEndOfIdleRecovery()
+        }
+        #expect(crashes == [1, changes == 1 ? 5 : 2, 1])
+    }
+
+    @Test("a request is in parts if a change follows another of its steps", arguments: [1, 2])
+    func requestsInParts(writes: Int) {
+        var gaps = StepGaps(tellsMembersApart: false)
+        let request = repeatElement(StepGaps.Step.file("/log"), count: writes) + [.answer]
+        let checkpoint: [StepGaps.Step] = [.file("/new"), .name("snapshot"), .answer]
+        for step in repeatElement(request, count: 400).joined() + checkpoint {
+            _ = gaps.gap(before: step, of: 1, in: 0)
+        }
+        #expect(gaps.hasRequestsInParts == (writes == 2))
+    }
+
     @Test("a recovery that uses a checkpoint's steps gets crashes of its own")
     func checkpointInRecovery() {
         var gaps = StepGaps(tellsMembersApart: false)

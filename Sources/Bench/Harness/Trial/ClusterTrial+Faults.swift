@@ -24,7 +24,7 @@ extension ClusterTrial {
             target.stake = quietUsers.hold
             target.afterStrikes = { [drill = target.drill] in quietUsers.releaseIfDue(beside: drill) }
         }
-        let hasIdleRecoveries = plan.crashSeries?.focus == .resumedWork
+        let hasIdleRecoveries = plan.crashSeries?.hasIdleRecoveries == true
         if hasIdleRecoveries {
             target.stake = { _ in }
             target.letUsersWait = { [load] in load.ask($0 ? .beginBlackout : .endBlackout) }
@@ -52,6 +52,7 @@ extension ClusterTrial {
     private func noteCrashSeries(after schedule: FaultSchedule) {
         seen.measured.plan.faults = Array(plan.faults.prefix(schedule.records.count))
         untestedSteps = stepsLeft(by: schedule)
+        seen.hasRequestsInParts = deployment.abilities.hasRequestsInParts?() == true
         timeOfGuessedReadiness = schedule.timeOfGuessedReadiness
     }
 

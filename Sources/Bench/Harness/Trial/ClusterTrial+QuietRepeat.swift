@@ -40,6 +40,7 @@ extension ClusterTrial {
                 seen.quietRepeat = QuietObservation(faults: seen.quietRepeat?.faults ?? [], gap: gap)
                 break
             }
+            if quiet.needsRequestsInParts, !seen.hasRequestsInParts { continue }
             if quiet.notice != notice {
                 notice = quiet.notice
                 startOfKind = MonotonicClock.now()
@@ -107,7 +108,8 @@ extension ClusterTrial {
 
     private func add(_ repetition: Observations, of quiet: QuietRepeat, to seen: inout Observations) {
         seen.add(quietRepeat: repetition, disturbance: quietUsers?.disturbance, guessedAt: timeOfGuessedReadiness)
-        if quiet.isUnderLoad { seen.add(doubtsOfLoadedRepeat: repetition) }
+        if repetition.hasRequestsInParts { seen.hasRequestsInParts = true }
+        if quiet.isUnderLoad, !quiet.plan.hasBusyHolders { seen.add(doubtsOfLoadedRepeat: repetition) }
         if let untested = untestedSteps ?? quietUsers?.untested, Assessment.record(of: seen).verdict.isCorrect {
             seen.note(untested: untested)
         }

@@ -5,9 +5,6 @@ import Records
 extension QuietRepeat {
     /// A series has fewer rounds if the nodes would be down for longer.
     private static let usualRounds = (count: UInt64(2)...8, downtime: UInt64.seconds(24))
-    private static let aimedRounds = (
-        count: 2...UInt64(CrashSeries.mostRounds), downtime: CrashSeries.longestNanoseconds
-    )
 
     /// The same crash again as soon as it has ended. Nil unless the faults only kill the same nodes together and
     /// restart them, since a system may not tolerate other overlaps.
@@ -48,7 +45,7 @@ extension QuietRepeat {
         if let focus, round.contains(where: { $0.form?.isPlainKill == true }) {
             series.plan.crashSeries = CrashSeries(
                 faultsPerRound: round.count, leastRounds: leastRounds ?? count, focus: focus)
-            count = rounds(within: Self.aimedRounds)
+            count = rounds(within: (2...UInt64(focus.mostRounds), focus.longestNanoseconds))
         }
         series.plan.faults = Self.cued(Array(repeatElement(round, count: count).joined()))
         return series

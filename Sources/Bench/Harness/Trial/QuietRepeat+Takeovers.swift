@@ -14,10 +14,10 @@ extension QuietRepeat {
         guard nodes.count > 1 else { return [] }
         var series = loaded ?? QuietRepeat(of: trial, .eachFault)
         series.isUnderLoad = true
-        let rounds = (0..<CrashSeries.mostRounds).map { round(killing: nodes[$0 % nodes.count]) }
+        let focus = CrashSeries.Focus.takeovers(among: nodes)
+        let rounds = (0..<focus.mostRounds).map { round(killing: nodes[$0 % nodes.count]) }
         series.plan.faults = cued(Array(rounds.joined()))
-        series.plan.crashSeries = CrashSeries(
-            faultsPerRound: rounds[0].count, leastRounds: nodes.count, focus: .takeovers(among: nodes))
+        series.plan.crashSeries = CrashSeries(faultsPerRound: rounds[0].count, leastRounds: nodes.count, focus: focus)
         return [series]
     }
 

@@ -11,9 +11,6 @@ extension QuietRepeat {
     /// A crash may cost each user two of its accounts.
     private static let mostUsersOfBank = 32
 
-    /// A crash may leave no transfer half done.
-    private static let leastResumptions = 4
-
     /// - Parameter isBank: see ``ServiceFacts/hasSummedWrites``.
     static func ofTransfers(after seen: Observations, isBank: Bool = false) -> [QuietRepeat] {
         var trial = seen.measured.plan
@@ -38,22 +35,7 @@ extension QuietRepeat {
             loaded.plan.arrival = trial.arrival
             loaded.plan.inFlight = trial.inFlight
         }
-        return [loaded.repeating(loaded.plan.faults), loaded.ofResumedWork].compactMap(\.self)
-    }
-
-    /// The first crash again, with further ones while the nodes finish the transfers that it has cut short.
-    ///
-    /// Nil unless its nodes die together and are all restarted.
-    private var ofResumedWork: QuietRepeat? {
-        let crashes = plan.faults.filter { $0.form?.isPlainKill == true || $0.form?.isRestart == true }
-        let kills = crashes.prefix { $0.form?.isPlainKill == true }
-        let restarts = crashes.dropFirst(kills.count).prefix { $0.form?.isRestart == true }
-        guard !kills.isEmpty, restarts.count == kills.count, kills.dropFirst().allSatisfy({ $0.cue == .atOnce }) else {
-            return nil
-        }
-        var crash = self
-        crash.plan.faults = Array(kills + restarts)
-        return crash.aimed(at: .resumedWork, leastRounds: Self.leastResumptions)
+        return [loaded.repeating(loaded.plan.faults)]
     }
 
     /// The load stays a closed loop, because the transfer after a crash must come while the recovery is under way.

@@ -52,7 +52,9 @@ struct QuietRepeat {
         if !isSearch {
             let loaded = ofTransfers(after: seen, isBank: isBank) + ofStore(after: seen, operations: operations)
             takeovers = ofTakeovers(after: seen, like: loaded.first)
-            repeats += loaded + takeovers
+            repeats += loaded
+            repeats += repeats.first { $0.plan.crashSeries != nil }?.ofResumedWork(after: trial) ?? []
+            repeats += takeovers
             repeats += ofPatience(in: trial, hasErrors: seen.draft.allOperations.errorCount > 0)
         }
         guard !repeats.isEmpty else { return [] }

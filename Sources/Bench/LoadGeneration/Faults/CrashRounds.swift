@@ -14,14 +14,16 @@ struct CrashRounds {
     private static let mostInRecoveries = 14
     /// A node that writes all the time would never get back to its load.
     private static let mostInOneRecovery = 10
+    /// Resumed work gets no further crashes when so many recoveries have outlasted theirs.
+    private static let mostUnfollowedRecoveries = 3
 
     private let series: CrashSeries
     private var rounds = 0
     private var inRecoveries = 0
     /// Those of them since the latest crash in service.
     private var inLatestRecovery = 0
-    /// Whether a recovery that has had crashes has then come to its end.
-    private var hasFollowedRecovery = false
+    /// The recoveries that have gone on after the most crashes that one may get.
+    private var unfollowedRecoveries = 0
     /// The latest rounds that have met no step.
     private var vainRounds = 0
     private var isInRecovery = false
@@ -34,15 +36,12 @@ struct CrashRounds {
     init(_ series: CrashSeries) { self.series = series }
 
     var faultsPerRound: Int { series.faultsPerRound }
-    /// Whether the users wait from each kill until the recovery is over.
-    var hasIdleRecoveries: Bool { series.focus == .resumedWork }
+    var hasIdleRecoveries: Bool { series.hasIdleRecoveries }
     var nodesOfTakeovers: [Int]? { series.focus.nodesOfTakeovers }
 
     /// What would stay untested if the series ended now.
     var omission: CrashSeries.Omission? {
-        if series.focus == .resumedWork {
-            return hasFollowedRecovery || (inRecoveries == 0 && isRecoveryTested) ? nil : .recoveries
-        }
+        if hasIdleRecoveries { return unfollowedRecoveries == 0 && latestBest != .newStep ? nil : .recoveries }
         if latestBest == .newStep { return .steps }
         if nodesOfTakeovers != nil, vainRounds < series.leastRounds { return .steps }
         return !testsRecoveries || isRecoveryTested ? nil : .recoveries
@@ -55,7 +54,6 @@ struct CrashRounds {
     mutating func note(inRecovery target: CrashTarget) {
         isInRecovery = target != .none
         isRecoveryTested = target == .none
-        if isRecoveryTested, inLatestRecovery > 0 { hasFollowedRecovery = true }
     }
 
     /// Nil within a round.
@@ -64,15 +62,15 @@ struct CrashRounds {
     mutating func sequel(afterFaults count: Int, elapsed: UInt64) -> Sequel? {
         guard count == (rounds + 1) * series.faultsPerRound else { return nil }
         endRound()
-        guard elapsed <= CrashSeries.longestNanoseconds else { return Sequel(aimsAtRecovery: false, goesOn: false) }
+        guard elapsed <= series.focus.longestNanoseconds else { return Sequel(aimsAtRecovery: false, goesOn: false) }
         // Only the death of some nodes causes a takeover.
         let counted = nodesOfTakeovers == nil ? rounds - inRecoveries : vainRounds
-        if series.focus == .resumedWork {
+        let goesOn = counted < series.leastRounds || latestBest != .none
+        if hasIdleRecoveries {
             return Sequel(
                 aimsAtRecovery: inLatestRecovery < Self.mostInOneRecovery,
-                goesOn: counted < series.leastRounds || latestBest == .newStep)
+                goesOn: goesOn && unfollowedRecoveries < Self.mostUnfollowedRecoveries)
         }
-        let goesOn = counted < series.leastRounds || latestBest != .none
         // The load of that series mostly reads, so it seldom writes over what a recovery has damaged.
         let hasSpareRounds = series.focus == .requests && !goesOn
         return Sequel(
@@ -84,6 +82,7 @@ struct CrashRounds {
         vainRounds = bestOfRound == .none ? vainRounds + 1 : 0
         if isInRecovery { inRecoveries += 1 } else { latestBest = bestOfRound }
         inLatestRecovery = isInRecovery ? inLatestRecovery + 1 : 0
+        if inLatestRecovery == Self.mostInOneRecovery { unfollowedRecoveries += 1 }
         if bestOfRound == .newStep { isRecoveryTested = false }
         bestOfRound = .none
         isInRecovery = false

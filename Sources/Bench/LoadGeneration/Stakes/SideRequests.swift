@@ -211,10 +211,16 @@ final class SideRequests<ProvidedService: Service> {
         for (operation, client) in zip(operations, clients) { send(operation, by: client) { _, _ in } }
     }
 
+    /// Its write would take the crash that is meant for a recovery's own. A lock would expire before a release that waits.
+    private func awaitsRecovery(_ operation: Operation) -> Bool {
+        guard session.blackout != nil, session.plan.crashSeries?.hasIdleRecoveries == true else { return false }
+        return !session.load.recorder.kinds[ProvidedService.kind(of: operation)].isFollowUp
+    }
+
     func send(_ operation: Operation, by client: Int, then: @escaping (Answer, UInt64) -> Void) {
         guard !isClosed else { return }
         let now = MonotonicClock.now()
-        guard session.isRunning(client: client) else {
+        guard session.isRunning(client: client), !awaitsRecovery(operation) else {
             return session.loop.alarms.set(at: now + .milliseconds(20)) { _ in
                 self.send(operation, by: client, then: then)
             }

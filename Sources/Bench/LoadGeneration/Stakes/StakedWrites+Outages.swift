@@ -45,11 +45,7 @@ extension StakedWrites {
     private static var setsOfReadKeys: Int { 8 }
 
     /// Replicas that may lag get more than this; see ``ReplicaStakes``.
-    private var stakesOutages: Bool {
-        // A write in such a recovery would take the crash that is meant for the recovery's own.
-        guard plan.crashSeries?.focus != .resumedWork else { return false }
-        return probes == nil && plan.nodes > 1 && plan.workload.keyPrefix != nil
-    }
+    private var stakesOutages: Bool { probes == nil && plan.nodes > 1 && plan.workload.keyPrefix != nil }
 
     /// Writes new keys at several distances before the first 64 faults.
     ///

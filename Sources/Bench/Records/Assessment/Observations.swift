@@ -18,6 +18,8 @@ package struct Observations: Sendable {
     /// The positions of those that needed no stake.
     package var unstakedLosses: Set<Int> = []
     package var quietRepeat: QuietObservation?
+    /// Whether a series of crashes has seen usual requests change files in several steps.
+    package var hasRequestsInParts = false
     package var leaders: [LeaderSighting] = []
     package var history: HistoryObservation?
     /// A system without servers has neither of these two.

@@ -15,6 +15,11 @@ package struct CrashSeries: Sendable, Hashable {
         package var nodesOfTakeovers: [Int]? {
             if case .takeovers(let nodes) = self { nodes } else { nil }
         }
+
+        /// Resumed work gets more, since each crash in service is followed by a wait or by several further ones.
+        package var mostRounds: Int { self == .resumedWork ? 60 : 24 }
+        /// No further round begins after this time.
+        package var longestNanoseconds: UInt64 { .seconds(self == .resumedWork ? 120 : 45) }
     }
 
     /// The steps that may have had no crash.
@@ -23,10 +28,6 @@ package struct CrashSeries: Sendable, Hashable {
         case steps
         case recoveries
     }
-
-    package static let mostRounds = 24
-    /// No further round begins after this time.
-    package static let longestNanoseconds = UInt64.seconds(45)
 
     package let faultsPerRound: Int
     /// These rounds come even if they find no step. For takeovers, so many in a row must find none.
@@ -38,6 +39,9 @@ package struct CrashSeries: Sendable, Hashable {
     package var areTakeoversTested = false
     /// Whether the trial has passed with all nodes down at once. It then needs no node's memory.
     package var haveAllNodesDied = false
+
+    /// Whether the users wait from each kill until the recovery is over.
+    package var hasIdleRecoveries: Bool { focus == .resumedWork }
 
     package init(faultsPerRound: Int, leastRounds: Int, focus: Focus = .all) {
         self.faultsPerRound = faultsPerRound

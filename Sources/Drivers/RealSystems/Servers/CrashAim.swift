@@ -17,8 +17,7 @@ final class CrashAim: CallWatcher {
         /// The answers to clients since it was armed, or since it has let rare work pass.
         var answers: UInt64 = 0
         var latestSpared: UInt64 = 0
-        /// The restarts since the latest crash in service.
-        var recoveries = 0
+        var resumption = Resumption()
         /// The writes of all members to other files than their output.
         var fileWrites = 0
         /// The step of a send, by its socket. Finding that out takes longer than the send.
@@ -38,10 +37,8 @@ final class CrashAim: CallWatcher {
     /// How long a start may take, and how long its work may go on when the member takes connections.
     private static let recoveryNanoseconds = (closed: UInt64.seconds(10), open: UInt64.milliseconds(300))
 
-    /// Half-done requests may be finished by a timer.
-    private static let resumingNanoseconds = UInt64.seconds(2)
-    /// Each restart may make one change in so many crashes, and then more. It may begin with the same ones each time.
-    private static let singleChanges = 6
+    /// The crashes in a gap after which a recovery has had work.
+    private static let crashesForWork = 5
 
     /// How long a takeover may take, and how long its work may go on when service is back.
     private static let takeoverNanoseconds = (unserved: UInt64.seconds(15), served: UInt64.seconds(3))
@@ -63,14 +60,15 @@ final class CrashAim: CallWatcher {
     init?(_ plan: PlannedTrial, in layout: Layout, isCancelled: @escaping @Sendable () -> Bool) {
         guard let series = plan.crashSeries else { return nil }
         self.series = series
-        ampleAnswers =
-            [.requests, .resumedWork].contains(series.focus) ? nil : series.operationsOfWindow / UInt64(plan.nodes)
+        let awaitsRareWork = series.focus != .requests && !series.hasIdleRecoveries
+        ampleAnswers = awaitsRareWork ? series.operationsOfWindow / UInt64(plan.nodes) : nil
         let first: [Stage] = [(.betweenFiles, .milliseconds(100)), (.untested, .milliseconds(200))]
+        let inTurn: [Stage] = (1..<Self.crashesForWork).map { (.leavingWork(crashes: $0), .milliseconds(250)) }
         stages =
             switch series.focus {
             case .all: first + [(.testedOnce, Self.rareNanoseconds)]
             case .requests: first + [(.testedOnce, .seconds(2))]
-            case .resumedWork: first
+            case .resumedWork: first + inTurn
             case .rareWork: [(.rare, Self.rareNanoseconds)]
             case .takeovers: [(.ofTakeover, 0)]
             }
@@ -84,7 +82,6 @@ final class CrashAim: CallWatcher {
 
     /// Waits until one of the members is in a gap that needs a crash. Its call stays held until ``release()``.
     func aim(at members: [Int]) -> CrashTarget {
-        state.update { $0.recoveries = 0 }
         arm(members, stages[0].demand)
         for stage in stages {
             state.update { $0.demand = stage.demand }
@@ -93,19 +90,28 @@ final class CrashAim: CallWatcher {
         if !hasWaitedInVain.value { awaitAmpleWork() }
         let target = disarm()
         hasWaitedInVain.set(target == .none)
+        state.update { $0.resumption.noteCrash(at: target) }
         return target
     }
 
     /// The same for members that have just been started.
     func aimAtRecovery(of members: [Int], areOpen: () -> Bool) -> CrashTarget {
-        state.update { $0.recoveries += 1 }
-        let isResuming = series.focus == .resumedWork
-        let changes = 1 + max(0, state.value.recoveries - Self.singleChanges)
-        arm(members, isResuming ? .afterChanges(changes) : .ofRecovery)
+        state.update { $0.resumption.noteRestart() }
+        arm(members, series.hasIdleRecoveries ? .afterChanges(state.value.resumption.allowedChanges) : .ofRecovery)
         let patience = Patience(nanoseconds: Self.recoveryNanoseconds.closed, isCancelled: isCancelled)
         while heldTarget == nil, !patience.isOver, !areOpen() { awaitHold(for: .milliseconds(20)) }
-        awaitHold(for: isResuming ? Self.resumingNanoseconds : Self.recoveryNanoseconds.open)
+        if series.hasIdleRecoveries { awaitResumedWork() } else { awaitHold(for: Self.recoveryNanoseconds.open) }
         return disarm()
+    }
+
+    private func awaitResumedWork() {
+        awaitHold(for: Resumption.usualNanoseconds)
+        let earlyChanges = state.value.gaps.changes
+        awaitHold(for: state.value.resumption.furtherNanoseconds)
+        state.update {
+            if $0.gaps.changes > earlyChanges { $0.resumption.isLate = true }
+            $0.gaps.noteEndOfIdleRecovery()
+        }
     }
 
     /// Returns the member that is held in its takeover; nil if none is. The kill before it has armed the hold.
@@ -172,6 +178,8 @@ final class CrashAim: CallWatcher {
 
     /// It proves nothing, since the files may be logs that no recovery reads.
     var seesDataOnDisk: Bool { state.value.fileWrites >= Self.writesOfData }
+
+    var seesRequestsInParts: Bool { state.value.gaps.hasRequestsInParts }
 
     func noteKill(of member: Int) {
         if let nodes = series.focus.nodesOfTakeovers, state.value.gaps.areAllUp {

@@ -200,6 +200,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
                 }
                 abilities.awaitTakeover = { aim.awaitTakeover(isServing: $0).map { NodeID(UInt32($0)) } }
                 abilities.stepsOutOfReach = { aim.stepsOutOfReach }
+                abilities.hasRequestsInParts = { aim.seesRequestsInParts }
             }
             // A restart could hide that a node hasn't come back.
             abilities.nextLoss = { [self] in

@@ -25,6 +25,7 @@ struct StepGaps: Sendable {
         var repeats: Int
 
         var mayLoseData: Bool { before.isOnDisk || [.truncation(nil), .name(nil)].contains(after.withoutName) }
+        var isWithinRequest: Bool { after != .answer && before != .answer }
         var hasName: Bool { after != after.withoutName || before != before.withoutName }
     }
 
@@ -51,6 +52,9 @@ struct StepGaps: Sendable {
         case untested
         /// A second crash makes up for one that a later write has hidden.
         case testedOnce
+        /// With at most so many crashes, of which one has left work for a recovery. Not every request leaves the same.
+        /// A gap within a request gets its second crash without that.
+        case leavingWork(crashes: Int)
         /// Untested, before a change on the disk, and a small share of all gaps.
         case rare
         /// Untested in a recovery, beside a change on the disk, and no part of a usual request.
@@ -105,8 +109,11 @@ struct StepGaps: Sendable {
     private var ofService: Set<Gap> = []
     /// The changes on the disk that serving members make, and how many of that kind have come since the latest start.
     private var changesOfService: Set<Label> = []
-    private var changes = 0
+    private(set) var changes = 0
     private var crashes: [Gap: Int] = [:]
+    /// The gap of the latest crash in service, and those after whose crashes a restart has made such a change.
+    private var latestCrash: Gap?
+    private var leavingWork: Set<Gap> = []
     /// A recovery may use the steps of a checkpoint, with other data at stake.
     private var crashedInRecovery: Set<Gap> = []
     private var crashedInTakeover: Set<Gap> = []
@@ -123,6 +130,11 @@ struct StepGaps: Sendable {
 
     /// Whether members do something only while another is down. A crash there would be a second fault at once.
     var hasUntestedTakeover: Bool { ofSurvivors.subtracting(ofWholeCluster).contains { crashes[$0] == nil } }
+
+    /// Whether a thread that serves often changes a file after another step of the same request.
+    var hasRequestsInParts: Bool {
+        ofService.contains { $0.isWithinRequest && $0.before.isOnDisk && !isRare(count: sightings[$0, default: 0]) }
+    }
 
     var areAllUp: Bool { down.isEmpty }
 
@@ -170,9 +182,16 @@ struct StepGaps: Sendable {
         let earlierChanges = changesOfService.contains(named.before) ? changes : nil
         if earlierChanges != nil { changes += 1 }
         return Sighting(
-            gap: gap, named: named, isRare: count * Self.stepsPerRareGap < steps,
+            gap: gap, named: named, isRare: isRare(count: count),
             isFirst: isNew && count <= Self.newGapsOfOneShape, isStarting: !serving.contains(member),
             earlierChanges: earlierChanges)
+    }
+
+    private func isRare(count: Int) -> Bool { count * Self.stepsPerRareGap < steps }
+
+    /// Is called when a recovery has had its time, before any user goes on.
+    mutating func noteEndOfIdleRecovery() {
+        if changes > 0, let latestCrash { leavingWork.insert(latestCrash) }
     }
 
     private mutating func note(_ gap: Gap, in member: Int) {
@@ -193,6 +212,8 @@ struct StepGaps: Sendable {
         case .betweenFiles: isWanted = earlier == 0 && gap.after.isOnDisk && gap.before.isOnDisk && gap.repeats == 0
         case .untested: isWanted = earlier == 0
         case .testedOnce: isWanted = earlier <= 1
+        case .leavingWork(let most):
+            isWanted = earlier <= (leavingWork.contains(gap) ? most : gap.isWithinRequest ? 1 : 0)
         case .rare: isWanted = earlier == 0 && gap.before.isOnDisk && sighting.isRare
         case .ofRecovery: return takeCrashInRecovery(sighting)
         case .ofTakeover: return takeCrashInTakeover(sighting)
@@ -200,6 +221,7 @@ struct StepGaps: Sendable {
         }
         guard isWanted, !sighting.isSpared else { return nil }
         crashes[gap] = earlier + 1
+        latestCrash = gap
         // What a recovery loses with a file depends on where the last crash has left the work.
         if earlier == 0 { crashedInRecovery = crashedInRecovery.filter { $0.after.withoutName != .name(nil) } }
         return earlier == 0 ? .newStep : .testedStep

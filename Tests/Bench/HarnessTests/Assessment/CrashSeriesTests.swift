@@ -51,13 +51,45 @@ struct CrashSeriesTests {
         #expect(series([], recoveries: Array(repeating: true, count: 20)) == ("crrrrrrrrrrrrrrc", .recoveries))
     }
 
-    @Test("resumed work gets crashes until it ends, and at most ten in a row")
+    @Test("resumed work gets crashes for as long as some step needs one")
     func resumedWork() {
         #expect(series([], focus: .resumedWork) == ("cc", nil))
-        let targets: [CrashTarget] = [.newStep, .newStep, .testedStep]
-        #expect(series(targets, recoveries: [true, true, false, true], focus: .resumedWork) == ("crrcrc", nil))
-        let endless = series([], recoveries: Array(repeating: true, count: 30), focus: .resumedWork)
-        #expect(endless == ("crrrrrrrrrrcrrrrrrrrrr", .recoveries))
+        let targets: [CrashTarget] = [.newStep, .testedStep, .testedStep]
+        #expect(series(targets, recoveries: [true, true, false, true], focus: .resumedWork) == ("crrcrcc", nil))
+        let many = [CrashTarget](repeating: .newStep, count: 9)
+        #expect(series(many, secondsEach: 50, focus: .resumedWork) == ("ccc", .recoveries))
+    }
+
+    @Test("resumed work gets at most ten crashes in a row, three times, and the pass says so")
+    func endlessResumedWork() {
+        let targets = [CrashTarget](repeating: .testedStep, count: 9)
+        let chain = "crrrrrrrrrr"
+        let recoveries = [Bool](repeating: true, count: 50)
+        #expect(series(targets, recoveries: recoveries, focus: .resumedWork) == (chain + chain + chain, .recoveries))
+        #expect(series([], recoveries: Array(recoveries[..<10]), focus: .resumedWork) == (chain + "c", .recoveries))
+    }
+
+    @Test(
+        "each crash of a commit protocol has a series for resumed work, and the widest one of a store",
+        arguments: [
+            ("1s kill 0; 2s restart 0; 3s kill 1; 4s restart 1; 5s kill 0; 6s restart 0", ["0", "1"], ["0"]),
+            ("1s kill 2; 2s restart 2; 3s kill 0; 3s kill 1; 4s restart 0; 4s restart 1", ["2", "01"], ["01"]),
+            ("1s kill 0; 2s kill 1; 3s restart 0; 3s kill 2; 4s restart 1; 4s restart 2", [], []),
+            ("1s kill 0; 2s run: true; 3s restart 0", [], []),
+        ] as [(String, [String], [String])])
+    func crashesForResumedWork(planned: String, ofCommit: [String], ofStore: [String]) throws {
+        var plan = try ObservedTrial.observations().measured.plan
+        plan.faults = try planned.split(separator: "; ").map { try TimedFault(parsing: String($0)) }
+        for isCommit in [false, true] {
+            plan.family = isCommit ? .commit : .consensus
+            let repeats = QuietRepeat(of: plan, .eachFault).ofResumedWork(after: plan)
+            let killed = repeats.map { series in
+                let kills = series.plan.faults.prefix { $0.form?.isPlainKill == true }
+                return String(kills.compactMap(\.text.last))
+            }
+            #expect(killed == (isCommit ? ofCommit : ofStore))
+            #expect(repeats.allSatisfy { $0.needsRequestsInParts == !isCommit })
+        }
     }
 
     @Test("takeovers end when each node has died in vain in a row")

@@ -39,10 +39,10 @@ struct QuietRepeatTests {
         var seen = try fencedLock()
         seen.load?.abandonedLocks = AbandonedLockTally(early: 4, late: 1, freed: 5, contested: 5)
         let kinds = { QuietRepeat.all(after: seen, isSearch: false).map(\.plan.hasBusyHolders) }
-        #expect(kinds() == [false, false, false, true, true, true])
+        #expect(kinds() == [false, false, false, true, true, true, true])
         #expect(QuietRepeat.all(after: seen, isSearch: false).count { $0.idleNanoseconds > 0 && $0.crowd > 0 } == 1)
         seen.history?.verdicts.removeLast()
-        #expect(kinds() == [true, true, true])
+        #expect(kinds() == [true, true, true, true])
     }
 
     @Test(
@@ -87,17 +87,21 @@ struct QuietRepeatTests {
     @Test(
         "a bank gets a series of the faults that end, under load",
         arguments: [
-            ("1s kill 0; 2s restart 0", [48, 48]), ("1s partition 0|1; 9s heal", [6]), ("1s kill 0", []),
-            ("1s kill 0; 2s restart 0; 3s kill 1", [48, 48]), ("1s kill 0; 2s restart 0; 3s partition 0|1", [48, 48]),
-            ("1s power-off 0; 2s restart 0", [48, 48]), ("1s pause 1; 2s resume 1; 3s kill 0; 4s restart 0", [60, 48]),
+            ("1s kill 0; 2s restart 0", [48, 120]), ("1s partition 0|1; 9s heal", [6]), ("1s kill 0", []),
+            ("1s kill 0; 2s restart 0; 3s kill 1", [48, 120]),
+            ("1s kill 0; 2s restart 0; 3s partition 0|1", [48, 120]),
+            ("1s power-off 0; 2s restart 0", [48, 120]),
+            ("1s pause 1; 2s resume 1; 3s kill 0; 4s restart 0", [60, 120]),
         ])
     func bank(planned: String, counts: [Int]) throws {
         var seen = try fencedLock()
         seen.measured.plan.family = .commit
         seen.measured.plan.arrival = .closed(thinkNanoseconds: 0)
         seen.measured.plan.faults = try faults(planned)
-        let repeats = QuietRepeat.ofTransfers(after: seen, isBank: true)
-        #expect(repeats.allSatisfy { $0.plan.workload.quietAccounts == 1_648..<1_712 })
+        let first = QuietRepeat.ofTransfers(after: seen, isBank: true)
+        let repeats = first + first.flatMap { $0.ofResumedWork(after: seen.measured.plan) }
+        #expect(first.allSatisfy { $0.plan.workload.quietAccounts == 1_648..<1_712 })
+        #expect(repeats.dropFirst().allSatisfy { $0.plan.workload == seen.measured.plan.workload })
         #expect(repeats.map(\.plan.faults.count) == counts)
         #expect(repeats.compactMap(\.plan.crashSeries?.focus) == (counts.count == 2 ? [.all, .resumedWork] : []))
         #expect(repeats.first?.plan.crashSeries?.leastRounds == (counts.count == 2 ? 8 : nil))

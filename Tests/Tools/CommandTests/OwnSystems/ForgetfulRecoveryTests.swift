@@ -9,8 +9,10 @@ struct ForgetfulRecoveryTests {
     private static let bank =
         "service: bank\npromise: atomic\nclient:\n  adapter: \(OwnSystem.python("bank_adapter.py"))"
 
-    private func run(_ head: String, way: String, flags: String = "") async throws -> (verdict: String, text: String) {
-        let file = "\(head)\noptions: {way: \(way)}\nnodes: 1\nstart: \(OwnSystem.python("recovering.py"))\n"
+    private func run(_ head: String, way: String, flags: String = "", server: String = "recovering.py") async throws
+        -> (verdict: String, text: String)
+    {
+        let file = "\(head)\noptions: {way: \(way)}\nnodes: 1\nstart: \(OwnSystem.python(server))\n"
         let run = try await OwnSystem.run(file, "--fault '1s kill all for 1s' \(flags)")
         let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
         return (verdict.counterexample?.summary ?? verdict.reason ?? "correct", run.result.testDescription)
@@ -33,7 +35,7 @@ struct ForgetfulRecoveryTests {
 
     @Test(
         "a refund that looks like a transfer's steps must survive a crash between them",
-        arguments: [("saga", "correct"), ("saga-in-halves", "conservation")])
+        arguments: [("saga", "correct"), ("saga-in-halves", "conservation"), ("saga-late-in-halves", "conservation")])
     func refund(way: String, verdict: String) async throws {
         let run = try await run(Self.bank.replacing("atomic", with: "compensated"), way: way)
         #expect(run.verdict.hasPrefix(verdict), "\(run.text)")
@@ -48,6 +50,20 @@ struct ForgetfulRecoveryTests {
             """
         let run = try await run(head, way: way)
         #expect(run.verdict.contains(way == "lists" ? "correct" : "twice"), "\(run.text)")
+    }
+
+    @Test(
+        "a store or a lock server must finish a half-done request at once",
+        arguments: [false, true], ["whole", "in-halves"])
+    func halfDoneRequest(isLock: Bool, way: String) async throws {
+        let store = """
+            service: key-value
+            promise: linearizable
+            client: {http: {get: {path: /$KEY}, put: {path: /$KEY, body: $VALUE}}}
+            """
+        let locks = OwnSystem.oneLogLocks.replacing("fenced", with: "exclusive")
+        let run = try await run(isLock ? locks : store, way: way, server: "resuming.py")
+        #expect((run.verdict == "correct") == (way == "whole"), "\(run.text)")
     }
 
     @Test(

@@ -1,0 +1,33 @@
+import Records
+import Testing
+
+@testable import RealSystems
+
+@Suite("What restarted nodes may do before their next crash")
+struct ResumptionTests {
+    @Test("six restarts in a row make one change each, and later ones more")
+    func changes() {
+        var resumption = Resumption()
+        for _ in 0..<2 {
+            resumption.noteCrash(at: .newStep)
+            var allowed: [Int] = []
+            for _ in 0..<9 {
+                resumption.noteRestart()
+                allowed.append(resumption.allowedChanges)
+            }
+            #expect(allowed == [1, 1, 1, 1, 1, 1, 2, 3, 4])
+        }
+    }
+
+    @Test("one long wait follows the new steps, and all are long once work has come late", arguments: [false, true])
+    func waits(isLate: Bool) {
+        var resumption = Resumption()
+        var seconds: [UInt64] = []
+        for target in [CrashTarget.newStep, .newStep, .testedStep, .testedStep, .none] {
+            resumption.noteCrash(at: target)
+            seconds.append(resumption.furtherNanoseconds / .seconds(1))
+            if isLate, resumption.furtherNanoseconds > 0 { resumption.isLate = true }
+        }
+        #expect(seconds == (isLate ? [0, 0, 8, 8, 8] : [0, 0, 8, 0, 0]))
+    }
+}

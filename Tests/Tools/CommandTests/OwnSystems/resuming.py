@@ -1,0 +1,90 @@
+"""A store or a lock server that logs each change in two records. Its recovery finishes the open ones. $WAY is one of:
+
+- whole: it finishes each with one record. It is sound.
+- in-halves: it logs that the change is over, with the key erased or the lock held for ever, and only then its content.
+"""
+
+import json
+import os
+import threading
+import time
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+
+path = Path(os.environ["DATA"]) / "log"
+one_request = threading.Lock()
+entries = {}
+unfinished = {}
+
+
+def apply(kind, name, value):
+    if kind == "begin":
+        unfinished[name] = value
+    else:
+        unfinished.pop(name, None)
+        entries[name] = value
+
+
+def change(kind, name, value):
+    log.write(json.dumps([kind, name, value]) + "\n")
+    apply(kind, name, value)
+
+
+def store(name, value):
+    change("begin", name, value)
+    change("end", name, value)
+
+
+def recover():
+    for line in path.read_text().splitlines():
+        apply(*json.loads(line))
+    for name, value in list(unfinished.items()):
+        if os.environ["WAY"] == "in-halves":
+            change("end", name, {**value, "end": float("inf")} if isinstance(value, dict) else None)
+        change("end", name, value)
+
+
+def lock(name, owner, lease):
+    hold = entries.get(name)
+    is_held = hold is not None and hold["end"] > time.time()
+    if lease == 0 and is_held and hold["owner"] == owner:
+        change("end", name, None)
+        return 200
+    if lease == 0 or is_held:
+        return 409
+    store(name, {"owner": owner, "end": time.time() + lease / 1000})
+    return 200
+
+
+class Handler(BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    wbufsize = -1
+
+    def do_GET(self):
+        with one_request:
+            value = entries.get(self.path)
+        self.answer(404 if value is None else 200, value or "")
+
+    def do_PUT(self):
+        body = self.rfile.read(int(self.headers["Content-Length"])).decode()
+        status = 200
+        with one_request:
+            if self.path.startswith("/locks/"):
+                owner, lease = body.split()
+                status = lock(self.path, owner, int(lease))
+            else:
+                store(self.path, body)
+        self.answer(status, "")
+
+    def answer(self, status, text):
+        self.send_response_only(status)
+        self.send_header("Content-Length", len(text.encode()))
+        self.end_headers()
+        self.wfile.write(text.encode())
+        self.wfile.flush()
+
+
+log = path.open("a", buffering=1)
+recover()
+ThreadingHTTPServer.request_queue_size = 256
+ThreadingHTTPServer((os.environ["HOST"], int(os.environ["PORT"])), Handler).serve_forever()
