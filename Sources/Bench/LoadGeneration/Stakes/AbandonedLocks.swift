@@ -143,7 +143,8 @@ final class AbandonedLocks {
         hasLeadUp = true
         guard !plan.hasBusyHolders else {
             endSeries()
-            for rival in standingRivals { rival.start() }
+            // Their holders' releases would look like a recovery's late work.
+            for rival in standingRivals where plan.crashSeries?.hasIdleRecoveries != true { rival.start() }
             return busyHolders.start(lease: briefLease)
         }
         let distances = plan.faults.filter { $0.threatensState || $0.stopsClient }.map {
