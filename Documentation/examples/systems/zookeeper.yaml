@@ -19,6 +19,7 @@ files:
 # Version 3.8.0 can't start beside the empty log that a crash may leave (ZOOKEEPER-2332).
 start: >
   find "$DATA" -name 'log.*' -empty -delete;
-  java -Xmx256m -XX:TieredStopAtLevel=1 -cp /usr/share/java/zookeeper.jar
+  java -Xmx256m -XX:TieredStopAtLevel=1 -Dorg.slf4j.simpleLogger.defaultLogLevel=warn
+  -cp /usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar
   org.apache.zookeeper.server.quorum.QuorumPeerMain "$DATA/zoo.cfg"
 client: zookeeper
