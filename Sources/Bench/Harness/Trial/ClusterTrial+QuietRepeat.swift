@@ -80,7 +80,7 @@ extension ClusterTrial {
             var plan = quiet.plan
             // Each wait for a restarted node gets a quarter of the window.
             if !quiet.isPatient { plan.windowNanoseconds += 4 * (system.outside?.startNanoseconds ?? 0) }
-            let trial = try ClusterTrial(system, plan, own)
+            let trial = try start(system, plan, own)
             defer { trial.stop() }
             let users = QuietUsers(quiet, after: first, of: trial.load, on: trial.deployment, environment.interruption)
             trial.quietUsers = quiet.isUnderLoad ? nil : users
@@ -104,6 +104,22 @@ extension ClusterTrial {
             seen.notes.append("the written history ends before the faults were repeated, so it lacks the violation")
         }
         return seen
+    }
+
+    /// Such nodes have started before, so a busy machine is the likeliest cause of a failure. They get a second try.
+    private static func start(_ system: ResolvedSystem, _ plan: PlannedTrial, _ environment: TrialEnvironment) throws
+        -> ClusterTrial
+    {
+        do {
+            return try ClusterTrial(system, plan, environment)
+        } catch  where !plan.isDrill && !environment.interruption.isRequested {
+            environment.interruption.report("note: fresh nodes didn't start, so they get a second try")
+        }
+        do {
+            return try ClusterTrial(system, plan, environment)
+        } catch {
+            throw DeploymentError("they didn't start, before any fault: \("\(error)".prefix { !$0.isNewline })")
+        }
     }
 
     private func add(_ repetition: Observations, of quiet: QuietRepeat, to seen: inout Observations) {
