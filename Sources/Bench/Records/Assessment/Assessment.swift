@@ -118,7 +118,9 @@ package enum Assessment {
                 record.plan.family == .locks
                 ? "a lock may be waiting out its lease, so try a longer --duration"
                 : "they may fail without any fault too, or end later"
-            let advice = load.isShortOfNodes ? "a killed node stayed down, so add a restart" : cause
+            let unended =
+                record.endsWithCutOrPause ? "a cut or a pause never ended, so give it an end, as in 'for 3s'" : nil
+            let advice = load.isShortOfNodes ? "a killed node stayed down, so add a restart" : unended ?? cause
             return record.validity.refuse(.errors, "\(TrialRecord.lastingFailures); \(advice)")
         }
         let overtime = load.overtimeNanoseconds

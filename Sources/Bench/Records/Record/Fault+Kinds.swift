@@ -67,6 +67,22 @@ extension TrialRecord {
     /// The faults of the window, and those after it.
     package var allFaults: [FaultRecord] { faults + (laterFaults ?? []) }
 
+    /// Whether a node is still cut off or paused at the window's end.
+    var endsWithCutOrPause: Bool {
+        var isCut = false
+        var paused: Set<NodeID> = []
+        for fault in faults where fault.failure == nil {
+            switch fault.form {
+            case .partition?, .oneWay?: isCut = true
+            case .heal?: isCut = false
+            case .pause(let node)?: paused.insert(node)
+            case .resume(let node)?, .kill(let node)?: paused.remove(node)
+            default: break
+            }
+        }
+        return isCut || !paused.isEmpty
+    }
+
     /// Whether the later faults were a repeat of the planned ones. Those never cut the power.
     package var hasQuietRepeat: Bool { laterFaults?.contains { $0.form?.powerLoss != nil } == false }
 

@@ -208,6 +208,20 @@ struct AssessmentTests {
     }
 
     @Test(
+        "lasting failures are put down to a fault that never ended",
+        arguments: [
+            (["1s partition 0|rest"], true), (["1s pause 0"], true), (["1s pause 0", "2s resume 0"], false),
+        ] as [([String], Bool)])
+    func unendedFault(faults: [String], isNamed: Bool) throws {
+        var seen = try ObservedTrial.observations(faults: faults) { _, time in
+            time >= 1_000 && time % 30 == 0 ? .failed(.rejected) : .answered
+        }
+        seen.load?.servedInOvertime = ["get", "put"]
+        let notes = seen.assessed.validity.notes.joined()
+        #expect(notes.contains("never ended") == isNamed, "\(notes)")
+    }
+
+    @Test(
         "only a rare kind of operation may miss a window that ends at an event", arguments: [UInt64(1), 3],
         [false, true])
     func overtimeAfterEvents(seconds: UInt64, isRare: Bool) throws {
