@@ -14,11 +14,16 @@ enum Doubts {
             + shortCounts(results.records) + unequal(results.records)
     }
 
-    /// Says in one line each that trials ran once, and that they were simulated.
+    /// Says in one line each that the machine was busy, that trials ran once, and that they were simulated.
     static func brief(for records: [TrialRecord]) -> [String] {
         let alone = records.count { $0.blocks == nil }
         let once = "\(of(alone, records.count, isFirst: true)) ran once; --repetitions 5 shows how far runs differ."
-        return (single(records).isEmpty ? [] : [once])
+        let rows = ResultRow.all(of: records).filter { $0.gravestDoubt != .noisyHost }
+        let isBusy = rows.flatMap(\.records).contains {
+            $0.validity.has(.noiseUnchecked) || $0.validity.has(.noisyHost)
+        }
+        return (isBusy ? ["The processors were busy, so other work may have disturbed the figures."] : [])
+            + (single(records).isEmpty ? [] : [once])
             + (simulated(records).isEmpty ? [] : ["Simulated: only messages and syncs take time, and processors none."])
     }
 

@@ -156,9 +156,13 @@ enum Claim {
         let own =
             contest.rows[0].plan.beginsWithOrder
             ? Topic.sorting(contest.rows[0].records).first?.topic.faultFigures : nil
+        let isHeld = contest.rows.flatMap(\.records).contains {
+            SyncHold(in: $0, partialOutage: $0.partialOutage) != nil
+        }
+        let hasShare = !isHeld && contest.rows.contains { $0.plan.retryText == nil }
+        let outage: [Figure] = isHeld ? [.outageAfterLoss, .outageWithHold] : [.outage]
         let usual: [Figure] =
-            [.outage, .usualOutage, .hold]
-            + (contest.rows.allSatisfy { $0.plan.retryText != nil } ? [] : [.servedAfterFault])
+            outage + [.usualOutage, .hold] + (hasShare ? [.servedAfterFault] : [])
             + [.minorityOutage, .blockedTime]
             + (contest.rows.count == 1 ? [.failedOperations] : [])
         let figures = own?.contains { $0.isShown(for: contest.rows) } == true ? own ?? [] : usual

@@ -6,7 +6,8 @@ extension Figure {
     /// The columns of the table of faults.
     static let ofFaults =
         [
-            outage, usualOutage, hold, laterOutage, minorityOutage, servedAfterFault, failedOperations, absence,
+            outage, outageAfterLoss, usualOutage, hold, laterOutage, minorityOutage, servedAfterFault, failedOperations,
+            absence,
             blockedParts, blockedTime,
             blockedAfterReturn,
             blockedAccounts, blockedLocksMet,
@@ -38,6 +39,10 @@ extension Figure {
             Outage(nanoseconds: $0, isUnended: false)
         }
     }.with { ($0.shortNoun, $0.adjective) = ("the outage after the loss", "long") }
+
+    static let outageWithHold = outages(
+        "with our hold", "the longest time without service, which includes coordbench's hold of syncs before the loss,"
+    ) { FirstFault($0)?.outage }
 
     static let recovery = outages("recovers after", "the time from the last fault until goodput was back", \.recovery)
         .with {

@@ -36,7 +36,7 @@ enum FaultSection {
         + "waited and no client on that side was served. "
         + "Earned is the strongest model that the history is proved to satisfy, whatever was promised: "
         + "linearizable, sequential, regular, session or eventual. A read is stale if a newer version was "
-        + "acknowledged before it began. Staleness is the number of such versions, and the time since the first."
+        + "acknowledged before it began; the final reads count too. Staleness is the number of such versions, and the time since the first."
 
     private static func table(_ records: [TrialRecord]) -> Table {
         let names = ["at first"] + (records.first?.plan.faults.map { "after \($0.text)" } ?? [])
@@ -102,6 +102,8 @@ enum FaultSection {
     private static func earned(_ record: TrialRecord) -> String {
         guard let evidence = record.consistency else { return "" }
         guard let model = evidence.earned else { return "none" }
+        // That model alone doesn't say that the writes ever arrived.
+        if model == .eventual, record.verdict.isViolated { return "no invented values" }
         return evidence.isSettled ? model.rawValue : "\(model.rawValue) at least"
     }
 

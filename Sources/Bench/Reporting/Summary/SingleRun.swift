@@ -175,8 +175,10 @@ struct SingleRun {
             return repeated
         }
         let inTable = [Figure.throughput, .p50, .p99, .errors] + (noOutage == nil ? [] : [.worstOutage])
+        // After a loss of writes, the stale reads may all be final reads, which no user saw.
+        let omitted = inTable + (row.verdict.isViolated ? [.staleReads] : [])
         let figures = Question.all(of: row.records).shown[0].figures.filter { figure in
-            !inTable.contains { $0.title == figure.title }
+            !omitted.contains { $0.title == figure.title }
         }
         let main =
             row.plan.nodes == 1 || row.records.contains(where: \.isHalved)

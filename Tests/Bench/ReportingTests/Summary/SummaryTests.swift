@@ -43,11 +43,21 @@ struct SummaryTests {
         let holds = "before the loss: 400 ms with always, 1.00 ms with everysec."
         let expected = milliseconds == 400 ? ["99.0 ms", "100 ms"] : ["100 ms", "500 ms"]
         #expect(board.rows.map(\.cells[0]) == expected, "\(board.conclusion)")
+        let details = try #require(Claim.fault(Contest(rows: ResultRow.all(of: records))).sentence)
+        #expect(details.contains("from the loss until full service was 99.0 ms"), "\(details)")
+        #expect(details.contains("includes coordbench's hold") && !details.contains("share"), "\(details)")
         let asked = records.map { $0.with { $0.plan.givenAnswer = "latency_p99_ns" } }
         let ofLatency = try #require(asked.boards.first)
         #expect(ofLatency.columns.first?.contains("p99") == true)
         #expect(ofLatency.conclusion.hasSuffix(holds) == (milliseconds == 400))
         #expect(ofLatency.rows.allSatisfy { $0.share == nil } == (milliseconds == 400))
+    }
+
+    @Test("the first screen says when other work may have disturbed a trial", arguments: [false, true])
+    func uncheckedNoise(isBusy: Bool) throws {
+        var record = try TrialRecord.made("raft")
+        if isBusy { record.validity.note(.noiseUnchecked, "tasks waited for a processor") }
+        #expect([record].glance.contains("The processors were busy") == isBusy)
     }
 
     @Test("service isn't called back if it fails for longer afterwards", arguments: [UInt64(50), 250])
