@@ -59,7 +59,9 @@ extension QuietRepeat {
 
     /// The kills and restarts up to the last time at which all nodes run; none if another fault ends a node.
     static func endedCrashes(among faults: [TimedFault]) -> [TimedFault] {
-        let crashes = faults.filter { $0.form?.killedNode != nil || $0.form?.isRestart == true }
+        let crashes = faults.map(\.withoutLossOfPower).filter {
+            $0.form?.killedNode != nil || $0.form?.isRestart == true
+        }
         var down = 0
         var ended = 0
         for (place, fault) in crashes.enumerated() {

@@ -17,10 +17,8 @@ extension QuietRepeat {
     /// - Parameter operations: those of the trial's window.
     static func ofStore(after seen: Observations, operations: UInt64) -> [QuietRepeat] {
         var trial = seen.measured.plan
-        // Further losses of power follow anyway, and a restart may need the user's command.
-        guard trial.family == .consensus, !trial.losesPower, !trial.hasCommands, trial.repetition == 1 else {
-            return []
-        }
+        // A restart may need the user's command.
+        guard trial.family == .consensus, !trial.hasCommands, trial.repetition == 1 else { return [] }
         trial.faults = endedCrashes(among: trial.faults)
         guard !trial.faults.isEmpty else { return [] }
         var loaded = QuietRepeat(of: trial, .eachFault)
@@ -33,6 +31,8 @@ extension QuietRepeat {
             reading.plan.workload.keys = .uniform
             reading.plan.workload.keyCount = keysOfLaggingReplicas
         }
+        // Further losses of power have met the checkpoints.
+        guard seen.furtherLosses.isEmpty else { return [reading.aimed(at: .requests)] }
         // A checkpoint may need the user's volume of writes.
         if trial.isSteadyLoad, trial.population == nil {
             loaded.plan.arrival = trial.arrival

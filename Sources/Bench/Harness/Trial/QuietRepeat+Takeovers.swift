@@ -7,7 +7,7 @@ extension QuietRepeat {
     /// - Parameter loaded: a repeat with the load that best shows a crash's damage; nil if the service needs none.
     static func ofTakeovers(after seen: Observations, like loaded: QuietRepeat?) -> [QuietRepeat] {
         let trial = seen.measured.plan
-        guard !trial.losesPower, !trial.hasCommands, trial.repetition == 1, seen.load?.isShortOfNodes == false else {
+        guard !trial.hasCommands, trial.repetition == 1, seen.load?.isShortOfNodes == false else {
             return []
         }
         let nodes = nodesKilledTogether(in: seen)
@@ -45,7 +45,7 @@ extension QuietRepeat {
             if planned.afterNanoseconds != time || planned.cue?.event != nil { down = [:] }
             time = planned.afterNanoseconds
             guard let form = fault.form, let node = form.nodes.first else { continue }
-            if form.isPlainKill { down[node] = FaultResolver.roles(in: planned.text) }
+            if form.isPlainKill || form.powerLoss != nil { down[node] = FaultResolver.roles(in: planned.text) }
             if form.isRestart { down[node] = nil }
             if down.count > most.count { most = down }
         }

@@ -16,8 +16,6 @@ extension QuietRepeat {
         var trial = seen.measured.plan
         // A command may not work twice.
         guard trial.family == .commit, !trial.hasCommands else { return [] }
-        // Further losses of power follow anyway, but no user in them asks for money that is in doubt.
-        guard isBank || !trial.losesPower else { return [] }
         if seen.load?.isShortOfNodes != false || trial.faults.last?.form?.isEnding != true {
             trial.faults = endedCrashes(among: trial.faults)
         }

@@ -199,15 +199,19 @@ struct QuietRepeat {
             fault.afterNanoseconds = time
             fault.origin = nil
             // A loss of power would stake locks of its own.
-            if fault.cutsPower {
-                fault.text = fault.text.replacing("power-off", with: "kill").replacing(" torn", with: "")
-            }
-            return fault
+            return fault.withoutLossOfPower
         }
     }
 }
 
 extension TimedFault {
+    /// A kill instead of a loss of power; any other fault as it is.
+    var withoutLossOfPower: TimedFault {
+        var fault = self
+        if cutsPower { fault.text = text.replacing("power-off", with: "kill").replacing(" torn", with: "") }
+        return fault
+    }
+
     fileprivate var killsNode: Bool { form?.killedNode != nil }
     fileprivate var restartsNode: Bool { form?.isRestart == true }
 }
