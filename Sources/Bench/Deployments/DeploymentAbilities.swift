@@ -49,6 +49,8 @@ public struct DeploymentAbilities {
     package var nextLoss: (() -> LossRole?)?
     /// Holds one of the members between two steps of its work, for its kill. Nil if their calls can't be seen.
     package var aimCrash: ((_ members: [NodeID], _ inRecovery: Bool) -> CrashTarget)?
+    /// The same for the work that some requests cause after a recovery. The closure sends those.
+    package var aimCrashAtLazyWork: ((_ members: [NodeID], _ touch: () -> Void) -> CrashTarget)?
     /// Waits until a member that takes over from a killed one is held in that way, or service is back.
     package var awaitTakeover: ((_ isServing: () -> Bool) -> NodeID?)?
     /// Says why such a hold can't meet some steps; nil if no such step was seen.

@@ -19,6 +19,22 @@ struct ResumptionTests {
         }
     }
 
+    @Test("the keys in doubt get requests twice after each crash at a tested step")
+    func touches() {
+        var resumption = Resumption()
+        var counts: [Int] = []
+        for target in [CrashTarget.newStep, .testedStep, .testedStep] {
+            resumption.noteCrash(at: target)
+            var count = 0
+            while resumption.allowsTouch, count < 9 {
+                resumption.noteTouch()
+                count += 1
+            }
+            counts.append(count)
+        }
+        #expect(counts == [0, 2, 2])
+    }
+
     @Test("one long wait follows the new steps, and all are long once work has come late", arguments: [false, true])
     func waits(isLate: Bool) {
         var resumption = Resumption()

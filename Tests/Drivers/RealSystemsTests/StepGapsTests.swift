@@ -124,7 +124,7 @@ struct StepGapsTests {
         #expect(first == 4 + changes)
     }
 
-    @Test("a gap gets further crashes if one has left work, and a second if it is within a request", arguments: [0, 1])
+    @Test("a gap gets further crashes if one has left work, and three if it is within a request", arguments: [0, 1])
     func leavingWork(changes: Int) {
         var gaps = StepGaps(tellsMembersApart: false)
         let request: [StepGaps.Step] = [.file("/log"), .file("/log"), .answer]
@@ -139,7 +139,7 @@ struct StepGapsTests {
             if place == 1, changes == 1 { _ = gaps.gap(before: .file("/log"), of: 2, in: 0) }
             gaps.noteEndOfIdleRecovery()
         }
-        #expect(crashes == [1, changes == 1 ? 5 : 2, 1])
+        #expect(crashes == [1, changes == 1 ? 5 : 3, 1])
     }
 
     @Test("a request is in parts if a change follows another of its steps", arguments: [1, 2])

@@ -95,6 +95,7 @@ package final class GeneratorGroup: @unchecked Sendable {  // `watch` is behind 
         case .endBlackout: for session in sessions { session.endBlackout() }
         case .holdUsersUntilRead: for session in sessions { session.holdUsersUntilRead() }
         case .readLatestWrites: for session in sessions { session.readLatestWrites() }
+        case .touchWritesInDoubt: for session in sessions(first: true) { session.touchWritesInDoubt() }
         case .strike(let text): for session in sessions { session.strike(try Fault(parsing: text)) }
         case .noteDeath: for session in sessions(first: true) { session.noteDeath() }
         case .restStakes: for session in sessions(first: true) { session.restStakes() }

@@ -40,6 +40,7 @@ package enum LoadOrder: Sendable, Codable {
     case endBlackout
     case holdUsersUntilRead
     case readLatestWrites
+    case touchWritesInDoubt
     /// A fault, as text.
     case strike(String)
     /// The kill of a node, which was the latest strike, is complete.

@@ -28,6 +28,7 @@ extension ClusterTrial {
         if hasIdleRecoveries {
             target.stake = { _ in }
             target.letUsersWait = { [load] in load.ask($0 ? .beginBlackout : .endBlackout) }
+            target.touchWritesInDoubt = { [load] in load.tell(.touchWritesInDoubt) }
         }
         let schedule = target.run(schedule(of: plan, from: start))
         quietUsers?.release()

@@ -15,6 +15,7 @@ struct DeployedTarget: FaultTarget {
     /// Is called when all faults that were due have struck.
     var afterStrikes: () -> Void = {}
     var letUsersWait: (Bool) -> Void = { _ in }
+    var touchWritesInDoubt: () -> Void = {}
     var load: (any BlackoutLoad)?
     var lossRole = LossRole.planned
     let hasServedWrite: () -> Bool
@@ -68,6 +69,9 @@ struct DeployedTarget: FaultTarget {
     func prepare(forFault number: Int) { stake(number) }
     func aimCrash(at nodes: [NodeID], inRecovery: Bool) -> CrashTarget {
         deployment.abilities.aimCrash?(nodes, inRecovery) ?? .none
+    }
+    func aimCrashAtLazyWork(of nodes: [NodeID]) -> CrashTarget {
+        deployment.abilities.aimCrashAtLazyWork?(nodes, touchWritesInDoubt) ?? .none
     }
     func setUsers(areWaiting: Bool) { letUsersWait(areWaiting) }
     func awaitTakeover() -> NodeID? { deployment.abilities.awaitTakeover?(hasServedWrite) }

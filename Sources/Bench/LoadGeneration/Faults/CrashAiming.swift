@@ -104,7 +104,8 @@ struct CrashAiming {
             kills.allSatisfy({ $0.strikesTogether(with: first) }),
             restarts.endIndex - kills.startIndex == rounds.faultsPerRound
         else { return }
-        let point = target.aimCrash(at: nodes, inRecovery: true)
+        var point = target.aimCrash(at: nodes, inRecovery: true)
+        if point == .none, rounds.hasIdleRecoveries { point = target.aimCrashAtLazyWork(of: nodes) }
         rounds.note(inRecovery: point)
         guard point != .none else { return }
         // A role may have passed to another node.

@@ -41,7 +41,7 @@ struct CrashRounds {
 
     /// What would stay untested if the series ended now.
     var omission: CrashSeries.Omission? {
-        if hasIdleRecoveries { return unfollowedRecoveries == 0 && latestBest != .newStep ? nil : .recoveries }
+        if hasIdleRecoveries { return unfollowedRecoveries == 0 && latestBest == .none ? nil : .recoveries }
         if latestBest == .newStep { return .steps }
         if nodesOfTakeovers != nil, vainRounds < series.leastRounds { return .steps }
         return !testsRecoveries || isRecoveryTested ? nil : .recoveries

@@ -32,6 +32,8 @@ package protocol FaultTarget {
     func aimCrash(at nodes: [NodeID], inRecovery: Bool) -> CrashTarget
     /// The same for a node that takes over from the one just killed; nil if none comes to a step that needs a crash.
     func awaitTakeover() -> NodeID?
+    /// Like ``aimCrash(at:inRecovery:)``, for the work with which requests finish the writes that a crash has cut short.
+    func aimCrashAtLazyWork(of nodes: [NodeID]) -> CrashTarget
     /// Lets the users wait with their next operations, or go on.
     func setUsers(areWaiting: Bool)
     /// Waits until restarted nodes have their data again, as far as that can be known.
@@ -61,6 +63,7 @@ extension FaultTarget {
     package func prepare(forFault number: Int) {}
 
     package func setUsers(areWaiting: Bool) {}
+    package func aimCrashAtLazyWork(of nodes: [NodeID]) -> CrashTarget { .none }
     package func aimCrash(at nodes: [NodeID], inRecovery: Bool) -> CrashTarget { .none }
 
     package func awaitTakeover() -> NodeID? { nil }

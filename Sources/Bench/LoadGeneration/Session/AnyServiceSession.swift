@@ -28,6 +28,9 @@ protocol AnyServiceSession: AnyObject {
     /// Nil unless this generator puts a lock service's promise at stake in faults.
     func makeLockVisits() -> Visits?
     func expectPowerLoss()
+    /// See ``SideRequests/touchWritesInDoubt()``.
+    func touchWritesInDoubt()
+    func forgetWritesInDoubt()
     /// See ``SideRequests/makeVisitsToLatestWrites()``.
     func makeVisitsToLatestWrites() -> Visits?
     /// See ``SideRequests/makeRecoveryVisits(isWide:)``.

@@ -152,8 +152,13 @@ extension LoadSession {
         for place in writers.reversed() { sendHeldUser(at: place) }
     }
 
+    package func touchWritesInDoubt() {
+        loop.perform { [self] in service.touchWritesInDoubt() }
+    }
+
     package func endBlackout() {
         loop.perform { [self] in
+            service.forgetWritesInDoubt()
             for (attempt, _) in blackout.take()?.held ?? [] { calls.send(attempt, MonotonicClock.now(), self) }
         }
     }

@@ -97,6 +97,10 @@ extension ServiceSession {
 
     func expectPowerLoss() { side?.leftovers.expectLoss() }
 
+    func touchWritesInDoubt() { side?.touchWritesInDoubt() }
+
+    func forgetWritesInDoubt() { side?.cutShort = [] }
+
     func makeVisitsToLatestWrites() -> Visits? { side?.makeVisitsToLatestWrites() }
 
     func makeRecoveryVisits(isWide: Bool) -> [Visits] { side?.makeRecoveryVisits(isWide: isWide) ?? [] }

@@ -229,7 +229,10 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
                     side?.leftovers.note(answered: pending[user].kept?.operation)
                 }
             }
-            if case .indeterminate = ending { side?.leftovers.note(unanswered: pending[user].kept?.operation) }
+            if case .indeterminate = ending {
+                side?.leftovers.note(unanswered: pending[user].kept?.operation)
+                side?.note(cutShort: pending[user].kept?.operation, sent: session.load.users[user].sent)
+            }
             session.noteEndInBlackout(of: user, ending)
             if session.load.retries(user, after: ending, at: now) { return }
         }

@@ -75,7 +75,7 @@ extension SideRequests {
     }
 
     /// Each attempt is a new write.
-    private func renewal(of write: any RenewableOperation) -> Operation {
+    func renewal(of write: any RenewableOperation) -> Operation {
         let plan = session.plan
         renewals += 1
         let renewal = write.renewal(serial: renewals, users: plan.clients * plan.inFlight, options: plan.workload)

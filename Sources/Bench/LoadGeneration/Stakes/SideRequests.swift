@@ -26,6 +26,8 @@ final class SideRequests<ProvidedService: Service> {
     private var rewrites = 0
     var renewals = 0
     var leftovers: Leftovers
+    /// The users' writes that the latest crash in service has left in doubt, the oldest first.
+    var cutShort: [(operation: Operation, sent: UInt64)] = []
     var underWay: [UInt64: Request] = [:]
 
     init(of session: LoadSession, invoke: @escaping (Int, OperationID, Operation, UInt64) -> Void) {
@@ -217,10 +219,13 @@ final class SideRequests<ProvidedService: Service> {
         return !session.load.recorder.kinds[ProvidedService.kind(of: operation)].isFollowUp
     }
 
-    func send(_ operation: Operation, by client: Int, then: @escaping (Answer, UInt64) -> Void) {
+    func send(
+        _ operation: Operation, by client: Int, interruptsRecovery: Bool = false,
+        then: @escaping (Answer, UInt64) -> Void
+    ) {
         guard !isClosed else { return }
         let now = MonotonicClock.now()
-        guard session.isRunning(client: client), !awaitsRecovery(operation) else {
+        guard session.isRunning(client: client), interruptsRecovery || !awaitsRecovery(operation) else {
             return session.loop.alarms.set(at: now + .milliseconds(20)) { _ in
                 self.send(operation, by: client, then: then)
             }

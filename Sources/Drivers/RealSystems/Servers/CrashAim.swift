@@ -114,6 +114,18 @@ final class CrashAim: CallWatcher {
         }
     }
 
+    /// The same for members whose recovery is over, while requests meet what is half done.
+    func aimAtLazyWork(of members: [Int], touch: () -> Void) -> CrashTarget {
+        guard state.value.resumption.allowsTouch else { return .none }
+        state.update { $0.resumption.noteTouch() }
+        arm(members, .afterChanges(state.value.gaps.changes + 1))
+        touch()
+        awaitHold(for: Resumption.touchNanoseconds)
+        let target = disarm()
+        if target != .none { state.update { $0.gaps.noteLazyWork() } }
+        return target
+    }
+
     /// Returns the member that is held in its takeover; nil if none is. The kill before it has armed the hold.
     func awaitTakeover(isServing: () -> Bool) -> Int? {
         let patience = Patience(nanoseconds: Self.takeoverNanoseconds.unserved, isCancelled: isCancelled)

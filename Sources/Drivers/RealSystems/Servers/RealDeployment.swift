@@ -198,6 +198,7 @@ final class RealDeployment<Program: Deployable>: ObservingDeployment, @unchecked
                     guard inRecovery else { return aim.aim(at: members) }
                     return aim.aimAtRecovery(of: members) { members.allSatisfy(managed.takesConnections) }
                 }
+                abilities.aimCrashAtLazyWork = { aim.aimAtLazyWork(of: $0.map { Int($0.rawValue) }, touch: $1) }
                 abilities.awaitTakeover = { aim.awaitTakeover(isServing: $0).map { NodeID(UInt32($0)) } }
                 abilities.stepsOutOfReach = { aim.stepsOutOfReach }
                 abilities.hasRequestsInParts = { aim.seesRequestsInParts }

@@ -53,7 +53,7 @@ struct StepGaps: Sendable {
         /// A second crash makes up for one that a later write has hidden.
         case testedOnce
         /// With at most so many crashes, of which one has left work for a recovery. Not every request leaves the same.
-        /// A gap within a request gets its second crash without that.
+        /// A gap within a request gets three without that.
         case leavingWork(crashes: Int)
         /// Untested, before a change on the disk, and a small share of all gaps.
         case rare
@@ -194,6 +194,11 @@ struct StepGaps: Sendable {
         if changes > 0, let latestCrash { leavingWork.insert(latestCrash) }
     }
 
+    /// Only a crash within a request counts, since the work may be that of a usual write.
+    mutating func noteLazyWork() {
+        if let latestCrash, latestCrash.isWithinRequest { leavingWork.insert(latestCrash) }
+    }
+
     private mutating func note(_ gap: Gap, in member: Int) {
         guard gap.before.isOnDisk, !struck.contains(member) else { return }
         if !down.isEmpty {
@@ -213,7 +218,7 @@ struct StepGaps: Sendable {
         case .untested: isWanted = earlier == 0
         case .testedOnce: isWanted = earlier <= 1
         case .leavingWork(let most):
-            isWanted = earlier <= (leavingWork.contains(gap) ? most : gap.isWithinRequest ? 1 : 0)
+            isWanted = earlier <= (leavingWork.contains(gap) ? most : gap.isWithinRequest ? min(2, most) : 0)
         case .rare: isWanted = earlier == 0 && gap.before.isOnDisk && sighting.isRare
         case .ofRecovery: return takeCrashInRecovery(sighting)
         case .ofTakeover: return takeCrashInTakeover(sighting)

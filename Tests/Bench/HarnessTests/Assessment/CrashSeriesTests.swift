@@ -56,7 +56,7 @@ struct CrashSeriesTests {
         #expect(series([], focus: .resumedWork) == ("cc", nil))
         let targets: [CrashTarget] = [.newStep, .testedStep, .testedStep]
         #expect(series(targets, recoveries: [true, true, false, true], focus: .resumedWork) == ("crrcrcc", nil))
-        let many = [CrashTarget](repeating: .newStep, count: 9)
+        let many = [CrashTarget](repeating: .testedStep, count: 9)
         #expect(series(many, secondsEach: 50, focus: .resumedWork) == ("ccc", .recoveries))
     }
 
@@ -103,6 +103,7 @@ struct CrashSeriesTests {
         arguments: [
             ("1s kill 0; 2s restart 0; 3s kill 1; 4s restart 1", nil),
             ("1s kill 0; 2s kill 2; 3s restart 0; 3s restart 2", nil),
+            ("1s power-off 0; 1s power-off 2; 2s restart 0; 2s restart 2", [0, 2]),
             ("1s kill 0; 1s kill 2; 2s restart 0; 2s restart 2; 3s kill 1; 3s kill 0", [0, 2]),
         ] as [(String, [Int]?)])
     func takeovers(planned: String, nodes: [Int]?) throws {
@@ -183,6 +184,7 @@ struct CrashSeriesTests {
         "a store repeats its crashes that end, and each round strikes the same role",
         arguments: [
             ("1s kill 0; 2s restart 0", "up+150ms kill 0; +1s restart 0"), ("1s kill 0", ""),
+            ("1s power-off 0 torn; 2s restart 0", "up+150ms kill 0; +1s restart 0"),
             ("1s pause 0; 2s resume 0", ""), ("1s wipe 0; 2s restart 0", ""),
             ("1s pause 1; 2s resume 1; 3s kill 0; 5s restart 0; 6s kill 1", "up+150ms kill 0; +2s restart 0"),
             ("1s kill leader; 2s restart former-leader", "served+500ms kill leader; +1s restart former-leader"),

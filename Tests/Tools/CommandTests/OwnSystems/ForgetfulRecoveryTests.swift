@@ -53,17 +53,24 @@ struct ForgetfulRecoveryTests {
     }
 
     @Test(
-        "a store or a lock server must finish a half-done request at once",
-        arguments: [false, true], ["whole", "in-halves"])
-    func halfDoneRequest(isLock: Bool, way: String) async throws {
-        let store = """
-            service: key-value
-            promise: linearizable
-            client: {http: {get: {path: /$KEY}, put: {path: /$KEY, body: $VALUE}}}
-            """
-        let locks = OwnSystem.oneLogLocks.replacing("fenced", with: "exclusive")
-        let run = try await run(isLock ? locks : store, way: way, server: "resuming.py")
-        #expect((run.verdict == "correct") == (way == "whole"), "\(run.text)")
+        "a store must finish a half-done write in one step",
+        arguments: [
+            ("whole", "kill"), ("in-halves", "kill"), ("lazy-in-halves", "kill"), ("in-halves", "power-off"),
+        ])
+    func halfDoneWrite(way: String, fault: String) async throws {
+        let file = OwnSystem.smallStore("resuming.py", way: way, nodes: 1)
+        let run = try await OwnSystem.run(file, "--fault '1s \(fault) all for 1s'")
+        let verdict = try #require(run.records.first?.verdict, "\(run.result.testDescription)")
+        #expect(way == "whole" ? verdict.isCorrect : verdict.isViolated, "\(run.result.testDescription)")
+    }
+
+    @Test(
+        "a lock server must finish a half-done grant in one step",
+        arguments: [("whole", "correct"), ("in-halves", "still held")])
+    func halfDoneGrant(way: String, verdict: String) async throws {
+        let head = OwnSystem.oneLogLocks.replacing("fenced", with: "exclusive")
+        let run = try await run(head, way: way, server: "resuming.py")
+        #expect(run.verdict.contains(verdict), "\(run.text)")
     }
 
     @Test(

@@ -2,6 +2,7 @@
 
 - whole: it finishes each with one record. It is sound.
 - in-halves: it logs that the change is over, with the key erased or the lock held for ever, and only then its content.
+- lazy-in-halves: the same, but only when a request next meets the key.
 """
 
 import json
@@ -11,6 +12,7 @@ import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
+way = os.environ["WAY"]
 path = Path(os.environ["DATA"]) / "log"
 one_request = threading.Lock()
 entries = {}
@@ -27,6 +29,7 @@ def apply(kind, name, value):
 
 def change(kind, name, value):
     log.write(json.dumps([kind, name, value]) + "\n")
+    os.fdatasync(log.fileno())
     apply(kind, name, value)
 
 
@@ -35,13 +38,21 @@ def store(name, value):
     change("end", name, value)
 
 
+def finish(name):
+    if name not in unfinished:
+        return
+    value = unfinished[name]
+    if way != "whole":
+        change("end", name, {**value, "end": float("inf")} if isinstance(value, dict) else None)
+    change("end", name, value)
+
+
 def recover():
     for line in path.read_text().splitlines():
         apply(*json.loads(line))
-    for name, value in list(unfinished.items()):
-        if os.environ["WAY"] == "in-halves":
-            change("end", name, {**value, "end": float("inf")} if isinstance(value, dict) else None)
-        change("end", name, value)
+    if not way.startswith("lazy"):
+        for name in list(unfinished):
+            finish(name)
 
 
 def lock(name, owner, lease):
@@ -62,6 +73,7 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_GET(self):
         with one_request:
+            finish(self.path)
             value = entries.get(self.path)
         self.answer(404 if value is None else 200, value or "")
 
@@ -69,6 +81,7 @@ class Handler(BaseHTTPRequestHandler):
         body = self.rfile.read(int(self.headers["Content-Length"])).decode()
         status = 200
         with one_request:
+            finish(self.path)
             if self.path.startswith("/locks/"):
                 owner, lease = body.split()
                 status = lock(self.path, owner, int(lease))
@@ -85,6 +98,7 @@ class Handler(BaseHTTPRequestHandler):
 
 
 log = path.open("a", buffering=1)
+os.fsync(os.open(path.parent, os.O_RDONLY))
 recover()
 ThreadingHTTPServer.request_queue_size = 256
 ThreadingHTTPServer((os.environ["HOST"], int(os.environ["PORT"])), Handler).serve_forever()
