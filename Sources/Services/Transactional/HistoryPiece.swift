@@ -74,7 +74,7 @@ struct HistoryPiece: Sendable {
                 dirtyReads?.noteRead(answer, at: step.key, sent: time.0)
             case .list:
                 dirtyReads?.noteCommitted(answer, at: step.key, received: time.1)
-                addList(answer, at: step.key, isAppended: step.action == .append)
+                addList(answer, after: result.earlierElements[place], at: step.key, isAppended: step.action == .append)
             case .account where !answer.isIntactAccount:
                 wrongBalance =
                     wrongBalance ?? "\(KeySpace.words(for: step.key)) was read with a balance that was never written"
@@ -100,8 +100,13 @@ struct HistoryPiece: Sendable {
     /// A number that a history can hold. No mark is negative or as large as the bound.
     private static func bounded(_ element: Int64) -> Int64 { min(max(0, element), TransactionHistory.largestNumber) }
 
-    private mutating func addList(_ answer: StoredValue, at key: Int64, isAppended: Bool) {
-        var (elements, omitted) = (answer.elements[...], answer.length - answer.elements.count)
+    private mutating func addList(_ answer: StoredValue, after earlier: [Int64]?, at key: Int64, isAppended: Bool) {
+        var elements = answer.elements[...]
+        if let earlier {
+            let sincePause = answer.length - elements.count - (start[key]?.length ?? 0)
+            elements = earlier.suffix(max(0, sincePause)) + elements
+        }
+        var omitted = answer.length - elements.count
         if !start.isEmpty, let before = start[key] {
             if isAppended, answer.length <= before.length, contradiction == nil {
                 contradiction = "\(KeySpace.words(for: key)) was no longer after an append than it had been at a pause"

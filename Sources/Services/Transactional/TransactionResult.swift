@@ -8,6 +8,10 @@ public struct TransactionResult: Sendable {
     public var answers: [StoredValue] = []
     /// Whether the last attempt committed.
     public var isCommitted = false
+    /// By step, the elements just before those that its answer keeps, if no earlier answer has had them.
+    ///
+    /// Appends that take effect after their timeouts have no answers to show them.
+    package var earlierElements: [Int: [Int64]] = [:]
 
     /// The state before the first attempt.
     public init() {}

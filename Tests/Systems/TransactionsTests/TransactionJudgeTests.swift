@@ -65,6 +65,31 @@ struct TransactionJudgeTests {
 
     static let mixes = ["list-append=9,long=1,write-skew=5", "ycsb", "bank=9,bank-audit=1"]
 
+    @Test("a whole list shows the appends that got no answers", arguments: [false, true])
+    func unansweredAppends(isWhole: Bool) throws {
+        var run = try SerialRun("list-append", keys: 1)
+        var lists: [Int64: [Int64]] = [:]
+        for number in UInt64(0)..<60 {
+            let plan = run.source.next()
+            var result = TransactionResult()
+            while let (step, elements) = plan.next(after: result.answers, attempt: 0) {
+                lists[step.key, default: []] += elements
+                let list = lists[step.key, default: []]
+                if isWhole {
+                    result.earlierElements[result.answers.count] = Array(list.dropLast(StoredValue.keptElements))
+                }
+                let answer = StoredValue(length: list.count, elements: list.suffix(StoredValue.keptElements))
+                result.answers.append(try #require(answer))
+            }
+            result.isCommitted = true
+            let completion: Completion<TransactionResult> =
+                (10..<50).contains(number) ? .indeterminate(.timedOut) : .answered(result)
+            run.judge.record(
+                client: 0, user: 0, note: plan, completion: completion, sent: 10 * number, received: 10 * number + 5)
+        }
+        #expect(isWhole ? run.verdict.isCorrect : run.verdict.reason?.contains("never shown") == true, "\(run.verdict)")
+    }
+
     @Test("a dirty read may show an element at another place only until it has committed", arguments: [UInt64(5), 15])
     func movedElement(sent: UInt64) throws {
         var reads = DirtyReads()

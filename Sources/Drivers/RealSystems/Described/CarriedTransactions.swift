@@ -43,6 +43,7 @@ final class CarriedTransactions {
                 return call.hub.after(pause) { if !call.isOver { self.attempt(plan, after: result.aborts, call) } }
             }
             guard let values = Self.values(in: json, of: steps) else { return carrier.reject(call, Self.misfit) }
+            result.earlierElements = unshownElements(of: values, in: steps)
             compare(values, of: steps, committed: committed)
             result.answers = values.compactMap {
                 StoredValue(length: $0.count, elements: $0.suffix(StoredValue.keptElements))
@@ -51,6 +52,17 @@ final class CarriedTransactions {
             if !request.isRead { servers.evidence.noteCommit() }
             call.answer(result)
         }
+    }
+
+    /// See ``TransactionResult/earlierElements``.
+    private func unshownElements(of lists: [[Int64]], in steps: [Step]) -> [Int: [Int64]] {
+        var unshown: [Int: [Int64]] = [:]
+        for (place, list) in lists.enumerated() where list.count > StoredValue.keptElements {
+            let shown = servers.evidence.lists.length(of: steps[place].key)
+            let elements = list.dropLast(StoredValue.keptElements).dropFirst(shown)
+            if !elements.isEmpty { unshown[place] = Array(elements) }
+        }
+        return unshown
     }
 
     /// - Parameter committed: under dirty reads, how much of each step's list had committed before the request.
