@@ -44,7 +44,7 @@ extension TrialLoad: BlackoutLoad {
     func write(_ row: WriteRow, isCancelled: @escaping @Sendable () -> Bool) -> [Range<UInt64>] {
         ask(.writeInRow(row), parts: 1)
         // The last write may wait at a paused node.
-        let patience = Patience(nanoseconds: row.nanoseconds + .milliseconds(250), isCancelled: isCancelled)
+        let patience = Patience(nanoseconds: row.nanoseconds.upperBound + .milliseconds(250), isCancelled: isCancelled)
         while !patience.isOver, status().isWritingInRow { Pause.milliseconds(10) }
         return status().blackoutWrites?.earlier ?? []
     }

@@ -128,7 +128,7 @@ extension LoadSession {
         let sent = MonotonicClock.now()
         let kind = stakes.placeMore(role) { [unowned self] outcome in
             guard blackout?.serial == serial else { return }
-            if case .written = outcome { noteWriteInRow(sent: sent) }
+            if case .written = outcome { noteWriteInRow(ofKind: blackout?.kind ?? 0, sent: sent) }
             note(outcome)
         }
         blackout?.kind = kind

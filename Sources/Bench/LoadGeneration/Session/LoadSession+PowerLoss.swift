@@ -60,9 +60,10 @@ extension LoadSession {
     }
 
     @inline(never)
-    func noteAnswerBeforePowerLoss(_ result: any Sendable, to operation: Any?, sent: UInt64, at now: UInt64) {
+    func noteAnswerBeforePowerLoss(_ result: any Sendable, to operation: Any?, of user: Int, at now: UInt64) {
+        let sent = load.users[user].sent
         let hasWritten = (operation as? any MixedOperation)?.hasWritten(result) == true
-        if hasWritten { noteWriteInRow(sent: sent) }
+        if hasWritten { noteWriteInRow(ofKind: Int(load.users[user].kind), sent: sent) }
         guard blackout == nil, phase <= .window else { return }
         // The further losses of power judge the writes that follow the planned ones.
         if sent < now, hasWritten { leadUp?.note(write: sent..<now) }

@@ -223,8 +223,7 @@ final class ServiceSession<ProvidedService: Service>: AnyServiceSession {
         let ending = ProvidedService.ending(of: completion)
         if keepsOperations {
             if session.leadUp != nil, case .answered = ending, case .answered(let result) = completion {
-                session.noteAnswerBeforePowerLoss(
-                    result, to: pending[user].kept?.operation, sent: session.load.users[user].sent, at: now)
+                session.noteAnswerBeforePowerLoss(result, to: pending[user].kept?.operation, of: user, at: now)
                 if session.load.recorder.overtime != nil {
                     side?.leftovers.note(answered: pending[user].kept?.operation)
                 }
