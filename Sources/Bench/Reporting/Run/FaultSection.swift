@@ -99,7 +99,7 @@ enum FaultSection {
     }
 
     /// The strongest consistency model that the history satisfies.
-    private static func earned(_ record: TrialRecord) -> String {
+    static func earned(_ record: TrialRecord) -> String {
         guard let evidence = record.consistency else { return "" }
         guard let model = evidence.earned else { return "none" }
         // That model alone doesn't say that the writes ever arrived.

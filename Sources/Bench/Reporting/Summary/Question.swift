@@ -131,7 +131,8 @@ struct Question {
             let areBack = rows.allSatisfy { row in
                 row.repetitions.allSatisfy { Figure.outageAfterLoss.reading(of: ResultRow(repetitions: [$0])) != nil }
             }
-            return areBack ? [.outageAfterLoss, .worstOutage.with { $0.heading = "with our hold" }] : [.worstOutage]
+            let withHold = Figure.worstOutage.with { $0.heading = Figure.outageWithHold.title }
+            return areBack ? [.outageAfterLoss, withHold] : [.worstOutage]
         }
         let isPartial = rows.contains { $0.records.contains { $0.partialOutage != nil } }
         return isPartial ? [.outageOfSome, .outageOfAll] : [.worstOutage]

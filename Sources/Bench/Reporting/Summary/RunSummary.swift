@@ -70,7 +70,8 @@ struct RunSummary {
         }
         guard let row = single?.row else {
             let isFinal = rows.allSatisfy { $0.verdictCell.text == $0.verdict.word }
-            let ending = isFinal ? "each judged on its own history" : "but not all payments were final"
+            let ending =
+                isFinal ? differentPromises ?? "each judged on its own history" : "but not all payments were final"
             return Sentence(
                 text:
                     "\(records.count == 2 ? "Both trials" : part(records.count)) kept their promises, \(ending).",
@@ -81,6 +82,13 @@ struct RunSummary {
             text:
                 "\(row.verdictCell.text.capitalisedSentence): \(count > 5 ? "\(count) properties held" : row.properties)."
                 + overlaps, tone: .good)
+    }
+
+    /// Without it, a weak promise that was kept would seem as good as a strong one.
+    private var differentPromises: String? {
+        let promises = results.records.compactMap(\.promise).uniqued()
+        guard promises.count > 1 else { return nil }
+        return promises.count == 2 ? "which differ: \(promises[0]) against \(promises[1])" : "which differ"
     }
 
     /// Without it, "mutual-exclusion" would seem to rule out what a lease allows.

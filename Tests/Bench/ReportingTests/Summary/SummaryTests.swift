@@ -60,6 +60,24 @@ struct SummaryTests {
         #expect([record].glance.contains("The processors were busy") == isBusy)
     }
 
+    @Test("a pass of several trials names promises that differ", arguments: ["linearizable", "eventual"])
+    func differentPromises(second: String) {
+        let records = zip(["first", "second"], ["linearizable", second]).map { name, promise in
+            TrialRecord.made(name).with { $0.promise = promise }
+        }
+        #expect(records.glance.contains("which differ: linearizable against eventual") == (second == "eventual"))
+    }
+
+    @Test("a trial that has lost writes hasn't earned eventual consistency", arguments: [false, true])
+    func earnedAfterLoss(isViolated: Bool) throws {
+        let crash = try TimedFault(parsing: "1s kill 0")
+        var record = TrialRecord.made("raft") { $0.faults = [crash] }
+        record.consistency = ConsistencyEvidence(
+            levels: [.init(model: .eventual, verdict: .correct)], staleness: .init())
+        if isViolated { record = record.judged(.violated(Counterexample(summary: "a write is lost"))) }
+        #expect(FaultSection.earned(record).hasPrefix(isViolated ? "no invented values" : "eventual"))
+    }
+
     @Test("service isn't called back if it fails for longer afterwards", arguments: [UInt64(50), 250])
     func relapse(milliseconds: UInt64) throws {
         let records = try ["always", "everysec"].map { name in
