@@ -41,10 +41,10 @@ extension ClusterTrial {
                 break
             }
             if quiet.needsRequestsInParts, !seen.hasRequestsInParts { continue }
-            if quiet.notice != notice {
-                notice = quiet.notice
+            if case let own = quiet.notice(among: repeats), own != notice {
+                notice = own
                 startOfKind = MonotonicClock.now()
-                if !environment.isSearch { interruption.report(quiet.notice) }
+                if !environment.isSearch { interruption.report(own) }
             }
             let elapsed = MonotonicClock.now() - startOfKind
             if quiet.plan.hasBusyHolders {

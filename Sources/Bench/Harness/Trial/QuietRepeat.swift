@@ -102,13 +102,17 @@ struct QuietRepeat {
         return [QuietRepeat(of: trial, .eachFault)] + (isProbed || long.withholdsGrants ? [long] : [])
     }
 
-    var notice: String {
+    /// - Parameter repeats: all of the trial's.
+    func notice(among repeats: [QuietRepeat]) -> String {
         let faults = plan.isDrill ? "your commands" : plan.hasCommands ? "the faults and your commands" : "the faults"
         if isPatient {
             return "note: a node may go on alone after the timeout, so \(faults) are repeated with a longer one"
         }
         if isUnderLoad {
-            return "note: one fault rarely meets a half-done write, so fresh nodes get more (some minutes)"
+            let longest = repeats.filter(\.isUnderLoad).compactMap { $0.plan.crashSeries?.focus.longestNanoseconds }
+            let minutes = (longest.reduce(0, +) + .seconds(59)) / .seconds(60)
+            return "note: one fault rarely meets a half-done write, so fresh nodes get more"
+                + (minutes > 0 ? " (for up to \(minutes) min)" : "")
         }
         guard !plan.hasBusyHolders else {
             return "note: a request that is cut short may leave a lock without its lease, so \(faults) are repeated"
