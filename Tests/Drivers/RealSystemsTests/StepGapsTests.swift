@@ -142,15 +142,32 @@ struct StepGapsTests {
         #expect(crashes == [1, changes == 1 ? 5 : 3, 1])
     }
 
-    @Test("a request is in parts if a change follows another of its steps", arguments: [1, 2])
+    @Test("a request is in parts if a change follows another of its steps, however rarely", arguments: [1, 2])
     func requestsInParts(writes: Int) {
         var gaps = StepGaps(tellsMembersApart: false)
-        let request = repeatElement(StepGaps.Step.file("/log"), count: writes) + [.answer]
-        let checkpoint: [StepGaps.Step] = [.file("/new"), .name("snapshot"), .answer]
-        for step in repeatElement(request, count: 400).joined() + checkpoint {
-            _ = gaps.gap(before: step, of: 1, in: 0)
-        }
+        let usual: [StepGaps.Step] = [.file("/log"), .answer]
+        let rare = repeatElement(StepGaps.Step.file("/log"), count: writes) + [.answer]
+        for step in repeatElement(usual, count: 400).joined() + rare { _ = gaps.gap(before: step, of: 1, in: 0) }
         #expect(gaps.hasRequestsInParts == (writes == 2))
+    }
+
+    @Test(
+        "a thread that ends after one change is a part of a request, and gets its own crash", arguments: [false, true])
+    func passingThreads(isPassing: Bool) {
+        var gaps = StepGaps(tellsMembersApart: false)
+        var struck: [UInt32] = []
+        for thread in UInt32(2)..<400 {
+            let steps: [(StepGaps.Step, UInt32)] = [
+                (.file("/log"), 1), (.answer, 1), (.file("/log"), thread), (.answer, isPassing ? 1 : thread),
+            ]
+            for (step, own) in steps {
+                let sighting = gaps.gap(before: step, of: own, in: 0)
+                guard let sighting, thread > 5 else { continue }
+                if gaps.takeCrash(in: sighting, .untested) != nil { struck.append(own) }
+            }
+        }
+        #expect(gaps.hasRequestsInParts == isPassing)
+        #expect(struck.count { $0 != 1 } == (isPassing ? 1 : 0))
     }
 
     @Test("a recovery that uses a checkpoint's steps gets crashes of its own")

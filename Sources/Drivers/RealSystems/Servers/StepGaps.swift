@@ -99,9 +99,15 @@ struct StepGaps: Sendable {
     private static let stepsPerRareGap = 100
     /// Further ones that differ only in their files' names count as known.
     private static let newGapsOfOneShape = 6
+    /// A thread whose first step was a change has ended if all others take so many before its second.
+    private static let stepsForEndOfThread = 200
 
     private let tellsMembersApart: Bool
     private var latest: [UInt32: (step: Step, repeats: Int)] = [:]
+    /// A thread whose only step so far was a change in service, with the number of that step.
+    private var newThread: (thread: UInt32, step: Int)?
+    /// Whether such a thread has ended. Requests then start threads for their further steps.
+    private var hasPassingThreads = false
     private var sightings: [Gap: Int] = [:]
     private var steps = 0
     /// The members that have answered a client since their start, and the gaps that they have had since.
@@ -131,15 +137,16 @@ struct StepGaps: Sendable {
     /// Whether members do something only while another is down. A crash there would be a second fault at once.
     var hasUntestedTakeover: Bool { ofSurvivors.subtracting(ofWholeCluster).contains { crashes[$0] == nil } }
 
-    /// Whether a thread that serves often changes a file after another step of the same request.
+    /// Whether a member that serves has changed a file after another step of the same work, however rarely.
     var hasRequestsInParts: Bool {
-        ofService.contains { $0.isWithinRequest && $0.before.isOnDisk && !isRare(count: sightings[$0, default: 0]) }
+        hasPassingThreads || ofService.contains { $0.isWithinRequest && $0.before.isOnDisk }
     }
 
     var areAllUp: Bool { down.isEmpty }
 
     mutating func noteKill(of member: Int) {
         usual = usual ?? ofWholeCluster
+        newThread = nil
         down.insert(member)
         struck.insert(member)
     }
@@ -154,7 +161,9 @@ struct StepGaps: Sendable {
     /// Takes a thread's next step. Returns nil where no data can be half written, as between two answers.
     mutating func gap(before step: Step, of thread: UInt32, in member: Int) -> Sighting? {
         guard serving.contains(member) || !step.isClaim else { return nil }
-        let earlier = latest[thread] ?? (.answer, 0)
+        if serving.contains(member) { followNewThreads(step, of: thread) }
+        // The start of such a thread is a message from the request's own.
+        let earlier = latest[thread] ?? (hasPassingThreads && serving.contains(member) ? .message("") : .answer, 0)
         var repeats = step == earlier.step ? earlier.repeats + 1 : 0
         if repeats == Self.longestRun { repeats -= 2 }
         if latest.count == Self.mostEntries { latest = [:] }
@@ -185,6 +194,15 @@ struct StepGaps: Sendable {
             gap: gap, named: named, isRare: isRare(count: count),
             isFirst: isNew && count <= Self.newGapsOfOneShape, isStarting: !serving.contains(member),
             earlierChanges: earlierChanges)
+    }
+
+    private mutating func followNewThreads(_ step: Step, of thread: UInt32) {
+        if let new = newThread {
+            if new.thread == thread { newThread = nil }
+            if new.thread != thread, steps - new.step >= Self.stepsForEndOfThread { hasPassingThreads = true }
+        } else if latest[thread] == nil, Label(step).isOnDisk {
+            newThread = (thread, steps)
+        }
     }
 
     private func isRare(count: Int) -> Bool { count * Self.stepsPerRareGap < steps }
