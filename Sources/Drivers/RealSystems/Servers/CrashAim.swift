@@ -17,7 +17,11 @@ final class CrashAim: CallWatcher {
         /// The answers to clients since it was armed, or since it has let rare work pass.
         var answers: UInt64 = 0
         var latestSpared: UInt64 = 0
-        var resumption = Resumption()
+        /// The steps of those members since it was armed.
+        var steps = 0
+        /// The same for the latest wait that found no gap, if they were too few to show that none is left.
+        var stepsOfIdleWait: Int?
+        var resumption: Resumption
         /// The writes of all members to other files than their output.
         var fileWrites = 0
         /// The step of a send, by its socket. Finding that out takes longer than the send.
@@ -31,6 +35,10 @@ final class CrashAim: CallWatcher {
     private static let rareNanoseconds = UInt64.seconds(5)
     /// The filter slows a member down, so rare work gets this much more time if the member has done too little.
     private static let extraNanoseconds = UInt64.seconds(20)
+    /// A wait that finds no gap must see so many steps, and gets this much more time for them.
+    private static let leastWork = (steps: 200, nanoseconds: UInt64.seconds(10))
+    /// Resumed work has no series for rare requests, so it waits for more.
+    private static let stepsForResumedWork = 3_000
     /// A member without data on disk may still note its role or its peers there.
     private static let writesOfData = 50
     private static let mostSockets = 4_096
@@ -87,7 +95,10 @@ final class CrashAim: CallWatcher {
             state.update { $0.demand = stage.demand }
             awaitHold(for: hasWaitedInVain.value ? stage.nanoseconds / 20 : stage.nanoseconds)
         }
-        if !hasWaitedInVain.value { awaitAmpleWork() }
+        if !hasWaitedInVain.value {
+            awaitAmpleWork()
+            awaitLeastWork()
+        }
         let target = disarm()
         hasWaitedInVain.set(target == .none)
         state.update { $0.resumption.noteCrash(at: target) }
@@ -140,6 +151,7 @@ final class CrashAim: CallWatcher {
             $0.members = members
             $0.demand = demand
             $0.answers = 0
+            $0.steps = 0
         }
     }
 
@@ -158,6 +170,14 @@ final class CrashAim: CallWatcher {
             guard isBehind || MonotonicClock.now() < now.latestSpared + Self.rareNanoseconds else { return }
             Pause.milliseconds(1)
         }
+    }
+
+    /// A slow or stalled member may not have come to all of its gaps.
+    private func awaitLeastWork() {
+        let patience = Patience(nanoseconds: Self.leastWork.nanoseconds, isCancelled: isCancelled)
+        let wanted = series.hasIdleRecoveries ? Self.stepsForResumedWork : Self.leastWork.steps
+        while heldTarget == nil, state.value.steps < wanted, !patience.isOver { Pause.milliseconds(1) }
+        state.update { $0.stepsOfIdleWait = $0.held == nil && $0.steps < Self.leastWork.steps ? $0.steps : nil }
     }
 
     private func disarm() -> CrashTarget {
@@ -185,7 +205,8 @@ final class CrashAim: CallWatcher {
     var stepsOutOfReach: String? {
         let takeover = "a node takes further steps while another is down; to test those, let one fault kill both"
         let lacksTakeover = !series.areTakeoversTested && state.value.gaps.hasUntestedTakeover
-        return unseenWrites.value ?? (lacksTakeover ? takeover : nil)
+        let idleness = state.value.stepsOfIdleWait.map { "the nodes to be killed took only \($0) steps in over 10 s" }
+        return unseenWrites.value ?? (lacksTakeover ? takeover : idleness)
     }
 
     /// It proves nothing, since the files may be logs that no recovery reads.
@@ -221,6 +242,7 @@ final class CrashAim: CallWatcher {
             if case .file = step, call.facts.descriptor > STDERR_FILENO { state.fileWrites += 1 }
             let sighting = state.gaps.gap(before: step, of: call.facts.thread, in: call.member)
             guard state.members.contains(call.member) else { return }
+            state.steps += 1
             if step == .answer { state.answers += 1 }
             if sighting?.isSpared == true {
                 state.answers = 0
