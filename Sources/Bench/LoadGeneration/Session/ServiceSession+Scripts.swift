@@ -99,7 +99,7 @@ extension ServiceSession {
 
     func touchWritesInDoubt() { side?.touchWritesInDoubt() }
 
-    func forgetWritesInDoubt() { side?.cutShort = [] }
+    func forgetWritesInDoubt() { side?.cutShort = CutShort() }
 
     func makeVisitsToLatestWrites() -> Visits? { side?.makeVisitsToLatestWrites() }
 

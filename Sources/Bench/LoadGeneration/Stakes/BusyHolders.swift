@@ -61,7 +61,8 @@ final class BusyHolders {
     ) {
         switch purpose {
         case .crash:
-            size = plan.isDrill ? 2 : 8
+            // Only two of the locks in doubt can get a crash while a request meets them.
+            size = plan.isDrill || plan.crashSeries?.hasIdleRecoveries == true ? 2 : 8
             newLocksPerStart = plan.isDrill ? 12 : Self.mostLocks.inPassing
             nextUser = PlannedTrial.firstBusyUser
         case .pause:

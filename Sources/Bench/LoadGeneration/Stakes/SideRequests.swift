@@ -26,8 +26,7 @@ final class SideRequests<ProvidedService: Service> {
     private var rewrites = 0
     var renewals = 0
     var leftovers: Leftovers
-    /// The users' writes that the latest crash in service has left in doubt, the oldest first.
-    var cutShort: [(operation: Operation, sent: UInt64)] = []
+    var cutShort = CutShort()
     var underWay: [UInt64: Request] = [:]
 
     init(of session: LoadSession, invoke: @escaping (Int, OperationID, Operation, UInt64) -> Void) {
@@ -134,6 +133,7 @@ final class SideRequests<ProvidedService: Service> {
                 let makeSource = { source.init(stakedLock: lock, user: $0, options: options) }
                 acquire(
                     from: makeSource, user: user, client: client, onEffect: { self.leftovers.note(lock: lock) },
+                    onEnd: { self.note($0, ofLock: lock, lease: options.leaseNanoseconds, sent: $1) },
                     onRelease: { self.note(release: $0, of: lock) }, then: then)
             },
             setAlarm: { [self] in session.loop.alarms.set(at: $0, $1) },
@@ -178,10 +178,14 @@ final class SideRequests<ProvidedService: Service> {
         return spared.isEmpty ? turn % all.count : spared[turn % spared.count]
     }
 
-    /// - Parameter onEffect: called if the lock was granted, or may have been.
+    /// - Parameters:
+    ///   - onEffect: called if the lock was granted, or may have been.
+    ///   - onEnd: called when the request has ended, and when its release has.
     func acquire(
         from makeSource: (_ owner: Int) -> any LockStakingSource, user: Int, client turn: Int,
-        onEffect: @escaping () -> Void = {}, onRelease: @escaping (Answer) -> Void = { _ in },
+        interruptsRecovery: Bool = false, onEffect: @escaping () -> Void = {},
+        onEnd: @escaping (Answer, _ sent: UInt64) -> Void = { _, _ in },
+        onRelease: @escaping (Answer) -> Void = { _ in },
         then: @escaping (StakedLock.Release?, UInt64) -> Void
     ) {
         let plan = session.plan
@@ -191,12 +195,16 @@ final class SideRequests<ProvidedService: Service> {
             preconditionFailure("the type is that of the service's source")
         }
         let (operation, note) = source.nextNoted()
-        send(operation, by: client) { [self] answer, now in
+        let sent = MonotonicClock.now()
+        send(operation, by: client, interruptsRecovery: interruptsRecovery) { [self] answer, now in
+            onEnd(answer, sent)
             if case .indeterminate = answer { onEffect() }
             guard let release = source.followUp(note, answer)?.operation else { return then(nil, now) }
             onEffect()
             let sendRelease: StakedLock.Release = { done in
+                let sent = MonotonicClock.now()
                 self.send(release, by: client) { answer, now in
+                    onEnd(answer, sent)
                     onRelease(answer)
                     done(now)
                 }

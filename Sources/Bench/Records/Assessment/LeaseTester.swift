@@ -18,8 +18,9 @@ extension PlannedTrial {
     package static let firstRacingUser = standingRivals.upperBound
     package static let firstAbandoningUser = 512
     package static let firstBusyUser = 65_536
-    /// These are busy users too.
+    /// The next two ranges are of busy users too.
     package static let firstUserOfCommands = 98_304
+    package static let firstTouchingUser = 114_688
     package static let firstPausedUser = 131_072
     package static let firstIdleUser = 196_608
     package static let firstFailingRival = 229_376

@@ -56,6 +56,7 @@ struct ForgetfulRecoveryTests {
         "a store must finish a half-done write in one step",
         arguments: [
             ("whole", "kill"), ("in-halves", "kill"), ("lazy-in-halves", "kill"), ("in-halves", "power-off"),
+            ("lazy-for-writes", "kill"), ("on-threads", "kill"), ("seldom", "kill"),
         ])
     func halfDoneWrite(way: String, fault: String) async throws {
         let file = OwnSystem.smallStore("resuming.py", way: way, nodes: 1)
@@ -66,7 +67,7 @@ struct ForgetfulRecoveryTests {
 
     @Test(
         "a lock server must finish a half-done grant in one step",
-        arguments: [("whole", "correct"), ("in-halves", "still held")])
+        arguments: [("whole", "correct"), ("in-halves", "still held"), ("lazy-in-halves", "still held")])
     func halfDoneGrant(way: String, verdict: String) async throws {
         let head = OwnSystem.oneLogLocks.replacing("fenced", with: "exclusive")
         let run = try await run(head, way: way, server: "resuming.py")

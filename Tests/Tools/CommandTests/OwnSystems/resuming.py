@@ -3,8 +3,12 @@
 - whole: it finishes each with one record. It is sound.
 - in-halves: it logs that the change is over, with the key erased or the lock held for ever, and only then its content.
 - lazy-in-halves: the same, but only when a request next meets the key.
+- lazy-for-writes: the same, but a read doesn't count.
+- on-threads: as in-halves, but a new thread logs each change's second record.
+- seldom: as in-halves, but only one change in 20 has two records.
 """
 
+import itertools
 import json
 import os
 import threading
@@ -17,6 +21,7 @@ path = Path(os.environ["DATA"]) / "log"
 one_request = threading.Lock()
 entries = {}
 unfinished = {}
+changes = itertools.count(1)
 
 
 def apply(kind, name, value):
@@ -34,8 +39,14 @@ def change(kind, name, value):
 
 
 def store(name, value):
-    change("begin", name, value)
-    change("end", name, value)
+    if way != "seldom" or next(changes) % 20 == 0:
+        change("begin", name, value)
+    if way == "on-threads":
+        thread = threading.Thread(target=change, args=("end", name, value))
+        thread.start()
+        thread.join()
+    else:
+        change("end", name, value)
 
 
 def finish(name):
@@ -73,7 +84,8 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_GET(self):
         with one_request:
-            finish(self.path)
+            if way != "lazy-for-writes":
+                finish(self.path)
             value = entries.get(self.path)
         self.answer(404 if value is None else 200, value or "")
 
