@@ -74,6 +74,15 @@ struct ForgetfulRecoveryTests {
         #expect(run.verdict.contains(verdict), "\(run.text)")
     }
 
+    @Test("the fresh nodes of a repeat get a second start")
+    func secondStart() async throws {
+        let failOnce = "test -e $DATA/log || mkdir first || ! mkdir second || exit 1; exec python3"
+        let file = OwnSystem.smallStore("resuming.py", way: "whole", nodes: 1).replacing("python3", with: failOnce)
+        let run = try await OwnSystem.run(file, "--fault '1s kill all for 1s'")
+        #expect(run.records.first?.verdict.isCorrect == true, "\(run.result.testDescription)")
+        #expect(run.result.testDescription.contains("so they get a second try"), "\(run.result.testDescription)")
+    }
+
     @Test(
         "a light load doesn't hide a forgotten reservation",
         arguments: [
