@@ -46,4 +46,13 @@ struct ResumptionTests {
         }
         #expect(seconds == (isLate ? [0, 0, 8, 8, 8] : [0, 0, 8, 0, 0]))
     }
+
+    @Test("the long wait outlasts that of the final reads, and no touch repeats it", arguments: [(3, 8), (15, 15)])
+    func lateWork(waited: Int, further: Int) {
+        var resumption = Resumption(lateWorkNanoseconds: .seconds(UInt64(waited)))
+        resumption.noteCrash(at: .testedStep)
+        #expect(resumption.furtherNanoseconds == .seconds(UInt64(further)))
+        resumption.noteTouch()
+        #expect(resumption.furtherNanoseconds == 0)
+    }
 }

@@ -78,6 +78,7 @@ extension ClusterTrial {
         seen.quietRepeat = QuietObservation(faults: first.quietRepeat?.faults ?? [], gap: "the load didn't begin")
         do {
             var plan = quiet.plan
+            plan.crashSeries?.lateWorkNanoseconds = max(first.lateWorkNanoseconds, first.waitForFinalReads)
             // Each wait for a restarted node gets a quarter of the window.
             if !quiet.isPatient { plan.windowNanoseconds += 4 * (system.outside?.startNanoseconds ?? 0) }
             let trial = try start(system, plan, own)
@@ -125,6 +126,7 @@ extension ClusterTrial {
     private func add(_ repetition: Observations, of quiet: QuietRepeat, to seen: inout Observations) {
         seen.add(quietRepeat: repetition, disturbance: quietUsers?.disturbance, guessedAt: timeOfGuessedReadiness)
         if repetition.hasRequestsInParts { seen.hasRequestsInParts = true }
+        seen.lateWorkNanoseconds = max(seen.lateWorkNanoseconds, repetition.waitForFinalReads)
         if quiet.isUnderLoad, !quiet.plan.hasBusyHolders { seen.add(doubtsOfLoadedRepeat: repetition) }
         if let untested = untestedSteps ?? quietUsers?.untested, Assessment.record(of: seen).verdict.isCorrect {
             seen.note(untested: untested)

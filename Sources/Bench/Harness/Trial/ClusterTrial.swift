@@ -311,6 +311,7 @@ extension ClusterTrial {
         }
         seen.measured.serverErrors = status.serverErrors.isEmpty ? nil : status.serverErrors
         seen.load?.finalReads = status.lacksFinalState ? .unanswered : status.hasFinalReads ? .answered : .absent
+        seen.load?.endOfRepeatedReads = status.endOfRepeatedReads
         seen.load?.hasLoneWriter = status.hasLoneWriter
         seen.load?.lacksRewrites = status.lacksRewrites
         seen.load?.heldAcross = status.heldAcross

@@ -136,7 +136,12 @@ extension LoadSession {
     func read(_ count: Int, retrying: Bool, then done: @escaping () -> Void) {
         if count > 0 { hasFinalReads = true }
         scripts.run(count: count, mustSucceed: false) { [unowned self] _ in
-            if retrying, phase == .epilogue { scripts.insist { _ in done() } } else { done() }
+            guard retrying, phase == .epilogue else { return done() }
+            let isFirstWait = scripts.lacksAnswers && endOfRepeatedReads == nil && !hasRewritten
+            scripts.insist { [unowned self] _ in
+                if isFirstWait, !scripts.lacksAnswers { endOfRepeatedReads = MonotonicClock.now() }
+                done()
+            }
         }
     }
 

@@ -64,6 +64,7 @@ package final class LoadSession: @unchecked Sendable {  // everything mutable is
     var lacksFinalReads = false
     var malformedAnswers = 0
     var hasFinalReads = false
+    var endOfRepeatedReads: UInt64?
     /// How the replicas of an eventually consistent store differed from its writes at the last look.
     var divergence: String?
     /// Nil unless they are several nodes from a system file.

@@ -38,6 +38,8 @@ package struct LoadStatus: Sendable, Codable {
     /// Whether one of the reads after the load stayed unanswered.
     package var lacksFinalState = false
     package var hasFinalReads = false
+    /// See ``LoadObservation/endOfRepeatedReads``.
+    package var endOfRepeatedReads: UInt64?
     /// Whether a key took no write after the faults.
     package var lacksRewrites = false
     /// The answers that didn't fit their requests, also outside the window.
@@ -86,6 +88,7 @@ package struct LoadStatus: Sendable, Codable {
         pausedHolder = pausedHolder ?? other.pausedHolder
         lacksFinalState = lacksFinalState || other.lacksFinalState
         hasFinalReads = hasFinalReads || other.hasFinalReads
+        if let end = other.endOfRepeatedReads { endOfRepeatedReads = max(end, endOfRepeatedReads ?? 0) }
         lacksRewrites = lacksRewrites || other.lacksRewrites
         malformedAnswers += other.malformedAnswers
         knowsWrites = knowsWrites && other.knowsWrites
@@ -168,7 +171,8 @@ extension LoadSession {
             offered: recorder.account.offered, mayHaveWritten: load.mayHaveWritten, serverErrors: serverErrors,
             unusedServers: driver.unusedServers, pausedHolder: pausedHolder,
             lacksFinalState: phase == .ended && (lacksFinalReads || (scripts.lacksAnswers && !lacksRewrites)),
-            hasFinalReads: hasFinalReads, lacksRewrites: lacksRewrites || recovery.hasStuckKey,
+            hasFinalReads: hasFinalReads, endOfRepeatedReads: endOfRepeatedReads,
+            lacksRewrites: lacksRewrites || recovery.hasStuckKey,
             malformedAnswers: malformedAnswers + unreadAnswers,
             knowsWrites: service.knowsWrites,
             isStaking: stakes?.isPlacing(at: MonotonicClock.now()) == true,

@@ -18,8 +18,10 @@ package struct Observations: Sendable {
     /// The positions of those that needed no stake.
     package var unstakedLosses: Set<Int> = []
     package var quietRepeat: QuietObservation?
-    /// Whether a series of crashes has seen usual requests change files in several steps.
+    /// Whether a series of crashes has seen requests change files in several steps.
     package var hasRequestsInParts = false
+    /// The longest time after a restart for which final reads have waited, as for a saga's refunds.
+    package var lateWorkNanoseconds: UInt64 = 0
     package var leaders: [LeaderSighting] = []
     package var history: HistoryObservation?
     /// A system without servers has neither of these two.
@@ -33,6 +35,13 @@ package struct Observations: Sendable {
     package var hasNodeData = false
 
     package init(_ measured: Measurements) { self.measured = measured }
+
+    /// The time from the last restart until the final reads that had failed were answered; 0 without either.
+    package var waitForFinalReads: UInt64 {
+        guard let end = load?.endOfRepeatedReads, let restart = faults.last(where: { $0.form?.isRestart == true })
+        else { return 0 }
+        return end - min(end, windowStart + restart.afterNanoseconds)
+    }
 
     /// The figures, the faults and the checkers' answers, for parts whose report depends on those.
     package var draft: TrialRecord {
@@ -107,6 +116,8 @@ package struct LoadObservation: Sendable {
     /// Why their holders' library got no processes of its own, and so kept running meanwhile; nil if it got them.
     package var failureOfHolders: String?
     package var finalReads = FinalReads.unanswered
+    /// When those of them were answered that had failed at first, by the history's clock; nil if none had.
+    package var endOfRepeatedReads: UInt64?
     /// Whether a key took no write, or a lock wasn't granted, when each was tried once more after the faults.
     package var lacksRewrites = false
     /// How the final reads of an eventually consistent store differed from each other, or from its writes.

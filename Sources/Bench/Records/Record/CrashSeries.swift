@@ -35,6 +35,8 @@ package struct CrashSeries: Sendable, Hashable {
     package let focus: Focus
     /// The operations of the trial's own window. Work that came then may need as many again.
     package var operationsOfWindow: UInt64 = 0
+    /// See ``Observations/lateWorkNanoseconds``.
+    package var lateWorkNanoseconds: UInt64 = 0
     /// Whether the trial has a series for takeovers.
     package var areTakeoversTested = false
     /// Whether the trial has passed with all nodes down at once. It then needs no node's memory.

@@ -83,7 +83,8 @@ final class CrashAim: CallWatcher {
         clientPorts = layout.ports.map { $0.first ?? 0 }
         self.isCancelled = isCancelled
         // A coordinator runs other code than its participants.
-        state = Guarded(State(gaps: StepGaps(tellsMembersApart: plan.family == .commit)))
+        let gaps = StepGaps(tellsMembersApart: plan.family == .commit)
+        state = Guarded(State(gaps: gaps, resumption: Resumption(lateWorkNanoseconds: series.lateWorkNanoseconds)))
     }
 
     var watchedCalls: UInt32 { CSECCOMP_REQUESTS | CSECCOMP_DURABILITY }

@@ -7,10 +7,12 @@ struct Resumption {
     /// The time for requests to the keys in doubt. A node may finish a half-done write only then.
     static let touchNanoseconds = UInt64.seconds(1)
     private static let mostTouches = 2
-    private static let longestNanoseconds = UInt64.seconds(10)
+    private static let longNanoseconds = UInt64.seconds(10)
     /// So many restarts in a row may make one change, and later ones more. Each may begin with the same changes.
     private static let singleChanges = 6
 
+    /// The wait for a slow timer.
+    private let longestNanoseconds: UInt64
     /// Whether a recovery has made a change after the usual time.
     var isLate = false
     /// Those since the latest crash in service.
@@ -18,6 +20,11 @@ struct Resumption {
     private var touches = 0
     private var crashesAtTestedSteps = 0
     private var isAtTestedStep = false
+
+    /// - Parameter lateWorkNanoseconds: see ``Observations/lateWorkNanoseconds``.
+    init(lateWorkNanoseconds: UInt64 = 0) {
+        longestNanoseconds = max(Self.longNanoseconds, lateWorkNanoseconds + Self.usualNanoseconds)
+    }
 
     var allowedChanges: Int { 1 + max(0, restarts - Self.singleChanges) }
 
@@ -28,8 +35,8 @@ struct Resumption {
     ///
     /// Quick restarts keep a slow timer from firing, so the work adds up. One long wait after all steps then shows it.
     var furtherNanoseconds: UInt64 {
-        let isAfterAllSteps = isAtTestedStep && crashesAtTestedSteps == 1
-        return isLate || isAfterAllSteps ? Self.longestNanoseconds - Self.usualNanoseconds : 0
+        let isAfterAllSteps = isAtTestedStep && crashesAtTestedSteps == 1 && touches == 0
+        return isLate || isAfterAllSteps ? longestNanoseconds - Self.usualNanoseconds : 0
     }
 
     mutating func noteCrash(at target: CrashTarget) {

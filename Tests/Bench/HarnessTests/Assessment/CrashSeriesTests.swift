@@ -92,6 +92,25 @@ struct CrashSeriesTests {
         }
     }
 
+    @Test("the final reads' wait counts from the last restart")
+    func waitForFinalReads() throws {
+        var seen = try ObservedTrial.observations(faults: ObservedTrial.crash)
+        seen.windowStart = .seconds(100)
+        #expect(seen.waitForFinalReads == 0)
+        seen.load?.endOfRepeatedReads = .seconds(117)
+        #expect(seen.waitForFinalReads == .seconds(15))
+    }
+
+    @Test("each lock in doubt is asked for once, the oldest first")
+    func locksInDoubt() {
+        var cutShort = CutShort()
+        for (lock, sent) in [(7, 20), (8, 10)] as [(UInt16, UInt64)] {
+            cutShort.note(.lock(lock, lease: 1), sent: sent)
+        }
+        let asked = (0..<3).map { _ in if case .lock(let lock, _)? = cutShort.nextToChange() { Int(lock) } else { -1 } }
+        #expect(asked == [8, 7, -1])
+    }
+
     @Test("takeovers end when each node has died in vain in a row")
     func endOfTakeovers() {
         #expect(series([.none, .newStep, .none, .newStep], focus: .takeovers(among: [0, 1])) == ("cccccc", nil))

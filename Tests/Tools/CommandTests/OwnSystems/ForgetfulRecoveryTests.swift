@@ -35,7 +35,10 @@ struct ForgetfulRecoveryTests {
 
     @Test(
         "a refund that looks like a transfer's steps must survive a crash between them",
-        arguments: [("saga", "correct"), ("saga-in-halves", "conservation"), ("saga-late-in-halves", "conservation")])
+        arguments: [
+            ("saga", "correct"), ("saga-in-halves", "conservation"), ("saga-late-in-halves", "conservation"),
+            ("saga-later-in-halves", "conservation"),
+        ])
     func refund(way: String, verdict: String) async throws {
         let run = try await run(Self.bank.replacing("atomic", with: "compensated"), way: way)
         #expect(run.verdict.hasPrefix(verdict), "\(run.text)")

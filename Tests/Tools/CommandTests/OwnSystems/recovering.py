@@ -9,6 +9,7 @@
 - saga: it debits, and then credits. Half a second after a restart, it refunds what it hasn't credited. It is sound.
 - saga-in-halves: it logs a refund, and only then that the transfer is over.
 - saga-late-in-halves: the same, five seconds after the restart.
+- saga-later-in-halves: the same, after 15 seconds.
 - lists: it logs a transaction, and then its commit. A recovery commits the unfinished ones. It is sound.
 - lists-in-halves: its recovery logs their appends, and only then that they are over.
 - slow-opening: a sound bank that takes 3 ms to open an account.
@@ -84,7 +85,8 @@ def recover():
                 change(kind, name)
         return
     if way.startswith("saga"):
-        threading.Timer(5 if "late" in way else 0.5, refund, args=(dict(state["unfinished"]),)).start()
+        delay = {"saga-late-in-halves": 5, "saga-later-in-halves": 15}.get(way, 0.5)
+        threading.Timer(delay, refund, args=(dict(state["unfinished"]),)).start()
         return
     if way == "forgetting":
         forgotten.update(state["unfinished"])
