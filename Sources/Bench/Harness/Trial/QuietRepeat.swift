@@ -112,7 +112,7 @@ struct QuietRepeat {
             let longest = repeats.filter(\.isUnderLoad).compactMap { $0.plan.crashSeries?.focus.longestNanoseconds }
             let minutes = (longest.reduce(0, +) + .seconds(59)) / .seconds(60)
             return "note: one fault rarely meets a half-done write, so fresh nodes get more"
-                + (minutes > 0 ? " (for up to \(minutes) min)" : "")
+                + (minutes > 0 ? " (up to \(minutes) min, plus checks)" : "")
         }
         guard !plan.hasBusyHolders else {
             return "note: a request that is cut short may leave a lock without its lease, so \(faults) are repeated"
