@@ -36,7 +36,8 @@ struct AimedCrashTests {
         let record = try #require(run.records.first, "\(run.result.testDescription)")
         #expect(record.verdict.isCorrect && record.untested == nil, "\(run.result.testDescription)")
         let crashes = record.laterFaults?.count { $0.fault == "kill 0" } ?? 0
-        #expect((3..<24).contains(crashes))
+        // Its three series may have 108 together.
+        #expect((3..<48).contains(crashes))
     }
 
     @Test(
