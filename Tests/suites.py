@@ -27,6 +27,7 @@ LIMIT_SECONDS = 3600
 SPLIT_MODULE = "CommandTests."
 # The long suites start first.
 FIRST_MODULES = (
+    "CommandTests.PowerLossTests",
     "CommandTests.UnfinishedWriteTests",
     "CommandTests.ReplicaRecoveryTests",
     "HarnessTests",
