@@ -150,7 +150,9 @@ struct QuietRepeat {
         plan.isQuietRepeat = true
         plan.faults = faults
         // It ends when service is back. A wait for service gets at least a tenth of it.
-        plan.windowNanoseconds = FaultCue.usualWindowNanoseconds + 10 * trial.windowNanoseconds
+        // A trial that follows events has had only such a share of its own window too.
+        let windows: UInt64 = trial.followsEvents ? 1 : 10
+        plan.windowNanoseconds = FaultCue.usualWindowNanoseconds + windows * trial.windowNanoseconds
         plan.warmUpNanoseconds = 0
         plan.arrival = .closed(thinkNanoseconds: thinkNanoseconds(after: trial))
         plan.shape = .steady

@@ -92,6 +92,14 @@ struct CrashSeriesTests {
         }
     }
 
+    @Test("a repeat doesn't multiply a window that is only a limit", arguments: [("1s", 10), ("served+1s", 1)])
+    func windowOfRepeat(time: String, windows: Int) throws {
+        var plan = try ObservedTrial.observations().measured.plan
+        plan.faults = [try TimedFault(parsing: "\(time) kill 0")]
+        let window = QuietRepeat(of: plan, .eachFault).plan.windowNanoseconds
+        #expect(window == FaultCue.usualWindowNanoseconds + UInt64(windows) * plan.windowNanoseconds)
+    }
+
     @Test("the final reads' wait counts from the last restart")
     func waitForFinalReads() throws {
         var seen = try ObservedTrial.observations(faults: ObservedTrial.crash)
