@@ -14,6 +14,7 @@ import queue
 import socket
 import threading
 import time
+from contextlib import suppress
 from itertools import count
 
 from small_http import serve
@@ -28,8 +29,10 @@ locks = {}
 
 
 def receive(link, waiting):
-    for line in link.makefile():
-        waiting.put(line)
+    with suppress(OSError):
+        for line in link.makefile():
+            waiting.put(line)
+    waiting.put("")
 
 
 def compact(log):
@@ -44,10 +47,15 @@ def compact(log):
     return draft
 
 
-def follow():
+def listen():
+    while True:
+        with suppress(OSError):
+            follow(listener.accept()[0])
+
+
+def follow(link):
     log = os.open(path, os.O_RDWR | os.O_CREAT | os.O_APPEND)
     written = 0
-    link = listener.accept()[0]
     link.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     link.sendall(os.pread(log, 64 << 20, 0).decode(coding).encode() + b"\n")
     waiting = queue.Queue()
@@ -55,6 +63,8 @@ def follow():
     while True:
         batch = [waiting.get()]
         batch += [waiting.get() for _ in range(waiting.qsize())]
+        if not batch[-1].endswith("\n"):
+            return
         if "compacting" in ways and written >= 100:
             log = compact(log)
             written %= 100
@@ -63,7 +73,7 @@ def follow():
         os.fdatasync(log)
         if "eager" in ways and not waiting.empty():
             batch.append(waiting.queue[0])
-        link.sendall("".join(line.split()[0] + "\n" for line in batch).encode())
+        link.sendall("".join(line.split()[0] + "\n" for line in batch if line).encode())
 
 
 def dial(peer):
@@ -76,22 +86,39 @@ def dial(peer):
             time.sleep(0.02)
 
 
-def collect(node, answers):
-    for line in answers:
-        nodes, done = confirmations[int(line)]
-        nodes.add(node)
-        if len(nodes) > 1:
-            done.set()
+def fetch_log(peer):
+    while True:
+        link = dial(peer)
+        answers = link.makefile()
+        logged = []
+        with suppress(OSError):
+            for line in answers:
+                if line == "\n":
+                    return link, answers, logged
+                logged.append(line.split())
+
+
+def collect(node, answers, links):
+    while True:
+        with suppress(OSError):
+            for line in answers:
+                # After a new dial, the node's log comes first.
+                if line.strip().isdigit():
+                    nodes, done = confirmations[int(line)]
+                    nodes.add(node)
+                    if len(nodes) > 1:
+                        done.set()
+        links[node] = dial(peers[node])
+        answers = links[node].makefile()
 
 
 def lead():
-    links = [dial(peer) for peer in peers]
+    links = [None] * len(peers)
     records = []
-    for node, link in enumerate(links):
-        answers = link.makefile()
-        logged = [line.split() for line in iter(answers.readline, "\n")]
+    for node, peer in enumerate(peers):
+        links[node], answers, logged = fetch_log(peer)
         records += logged if node == 0 or "own" not in ways else []
-        threading.Thread(target=collect, args=(node, answers), daemon=True).start()
+        threading.Thread(target=collect, args=(node, answers, links), daemon=True).start()
     data = {key: value for _, key, value in sorted(records, key=lambda record: int(record[0]))}
     numbers = count(time.time_ns())
 
@@ -99,10 +126,15 @@ def lead():
         with locks.setdefault(key, threading.Lock()):
             if value is not None:
                 number = next(numbers)
-                confirmations[number] = (set(), threading.Event())
-                for link in links:
-                    link.sendall(f"{number} {key} {value}\n".encode())
-                confirmations[number][1].wait()
+                done = threading.Event()
+                confirmations[number] = (set(), done)
+                sent = set()
+                while not done.is_set():
+                    for link in [link for link in links if link not in sent]:
+                        sent.add(link)
+                        with suppress(OSError):
+                            link.sendall(f"{number} {key} {value}\n".encode())
+                    done.wait(0.5)
                 data[key] = value
             return (200, data[key]) if key in data else (404, "")
 
@@ -113,5 +145,5 @@ def redirect(key, _value, _headers):
     return (307, "", ("Location", f"http://{os.environ['ADDRESSES'].split(',')[0]}/{key}"))
 
 
-threading.Thread(target=follow, daemon=True).start()
+threading.Thread(target=listen, daemon=True).start()
 serve((os.environ["HOST"], int(os.environ["PORT"])), lead() if os.environ["ID"] == "0" else redirect)
