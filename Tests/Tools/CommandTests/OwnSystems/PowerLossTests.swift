@@ -152,9 +152,11 @@ struct PowerLossTests {
         "a leader that answers one kind of write before its own sync loses it", .enabled(if: Tier.isAll),
         arguments: [("sound", Int32(0)), ("hasty", 4), ("unsynced", 4), ("slow-unsynced", 4)])
     func leader(way: String, status: Int32) async throws {
+        // The syncs of slow writes are held for about 15 s.
+        let window = "--warm-up 0s --duration \(way == "slow-unsynced" ? 32 : 14)s"
         let run = try await OwnSystem.run(
             OwnSystem.smallStore("synced_cluster.py", way: way, nodes: 3),
-            "--clients 1 --think 5ms --warm-up 0s --duration 14s --timeout 20s --fault '200ms power-off all for 100ms'")
+            "--clients 1 --think 5ms \(window) --timeout 20s --fault '200ms power-off all for 100ms'")
         #expect(run.result.status == status, "\(run.result.testDescription)")
         #expect(run.result.output.contains(/fault +power-off 0,1,2/) == (status == 4))
     }
