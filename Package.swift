@@ -486,8 +486,8 @@ let package = Package(
         .testTarget(
             name: "RealSystemsTests",
             dependencies: [
-                "ByteCoding", "Deployments", "Harness", "Health", "InputFiles", "KeyValue", "LoadGeneration", "Locking",
-                "LoopbackRuntime", "Measurement", "ProtocolKit", "RealSystems", "Records",
+                "ByteCoding", "CSeccomp", "Deployments", "Harness", "Health", "InputFiles", "KeyValue",
+                "LoadGeneration", "Locking", "LoopbackRuntime", "Measurement", "ProtocolKit", "RealSystems", "Records",
                 "SystemFiles", "Tier", "Transactional", "Watching", "Workload",
             ], path: "Tests/Drivers/RealSystemsTests", swiftSettings: tests),
         .testTarget(

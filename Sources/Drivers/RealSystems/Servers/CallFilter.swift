@@ -87,11 +87,18 @@ final class CallFilter: @unchecked Sendable {  // confined to the loop
                 listeners.append(listener)
                 var slot = 0
                 slot = try loop.watch(listener, interest: CLINUX_READABLE) { [self] isReadable, _, _ in
+                    if isReadable { return take(from: listener, of: member) }
                     // The descriptor stays open, so that its number isn't used again while a release is due.
-                    isReadable ? take(from: listener, of: member) : loop.unwatch(listener, slot: slot)
+                    if Self.hasNoProcesses(listener) { loop.unwatch(listener, slot: slot) }
                 }
             }
         }
+    }
+
+    /// A listener also reports an error if this program is stopped while the kernel looks at it. That one passes.
+    static func hasNoProcesses(_ listener: Int32) -> Bool {
+        var state = pollfd(fd: listener, events: 0, revents: 0)
+        return poll(&state, 1, 0) > 0 && state.revents & Int16(POLLHUP) != 0
     }
 
     private func take(from listener: Int32, of member: Int) {

@@ -11,12 +11,20 @@ struct HeldCall: Sendable {
 
     /// Lets the kernel carry it out. Returns false if its thread has been interrupted or has ended.
     @discardableResult
-    func release() -> Bool { cseccomp_release(listener, facts.id) == 0 }
+    func release() -> Bool { deliver { cseccomp_release(listener, facts.id) } }
 
     var isWaiting: Bool { cseccomp_check(listener, facts.id) == 0 || errno != ENOENT }
 
     /// Ends it with an error number, or with 0, in the kernel's place.
-    func answer(error: Int32) { _ = cseccomp_answer(listener, facts.id, error) }
+    func answer(error: Int32) { _ = deliver { cseccomp_answer(listener, facts.id, error) } }
+
+    /// A signal for this program may interrupt an answer, and the call would then wait for ever.
+    private func deliver(_ send: () -> Int32) -> Bool {
+        while send() != 0 {
+            guard errno == EINTR else { return false }
+        }
+        return true
+    }
 
     /// Bytes of the caller's memory, filled up with zeros; nil if it can't be read.
     func memory(at address: UInt64, count: Int) -> [UInt8]? {
