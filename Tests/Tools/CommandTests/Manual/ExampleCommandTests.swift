@@ -38,15 +38,20 @@ struct ExampleCommandTests {
         Set(text.lowercased().split { !$0.isLetter }.filter { $0.count > 3 })
     }
 
-    /// Runs a command in quick mode, and returns its output.
+    /// Runs a command, and returns its output.
     private func run(_ command: String, _ example: Page.Example, in folder: URL) async throws -> String {
         // A trial of a debug build is never valid. Verdicts still count.
         let isExcused = command.contains("coordbench run ") && !command.contains("--allow-invalid")
+        // Quick mode leaves a fault less than 0.2 s to strike, which a busy machine may miss.
+        let isQuick = !command.contains("--fault")
+        let flags = (isExcused ? " --allow-invalid" : "") + (isQuick ? "" : " --allow-debug")
         let environment = [
-            "COORDBENCH_QUICK": "1", "OMPI_ALLOW_RUN_AS_ROOT": "1", "OMPI_ALLOW_RUN_AS_ROOT_CONFIRM": "1",
+            "COORDBENCH_QUICK": isQuick ? "1" : "0",
+            "OMPI_ALLOW_RUN_AS_ROOT": "1",
+            "OMPI_ALLOW_RUN_AS_ROOT_CONFIRM": "1",
             "OMPI_MCA_rmaps_base_oversubscribe": "1",
         ]
-        let script = "PATH=$(dirname \"$0\"):$PATH\n\(command)\(isExcused ? " --allow-invalid" : "")"
+        let script = "PATH=$(dirname \"$0\"):$PATH\n\(command)\(flags)"
         let result = try await Command.run([], in: folder, environment: environment, shell: script)
         // A quick comparison or search decides nothing, and a busy machine may slow a healthy cluster.
         let isUndecided =
