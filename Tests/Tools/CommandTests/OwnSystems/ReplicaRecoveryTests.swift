@@ -34,7 +34,6 @@ struct ReplicaRecoveryTests {
             service: key-value
             promise: \(promise)
             nodes: 3
-            start-timeout: 15s
             start: \(flags.contains("run:") ? supervised : server)
             client:
               http:
